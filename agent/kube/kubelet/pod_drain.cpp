@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Ends the drain of a deleted pod early, if requests wait for its successor and it has none itself.
 #include "agent/containers/native/blocking.h"
+#include "agent/kube/core/pod_firewall.h"
 #include "agent/kube/kubelet/engine/drain.h"
 #include "agent/kube/kubelet/pod_worker.h"
 #include "shared/async/async.h"
@@ -12,10 +13,9 @@
 namespace qd::kube::kubelet {
 namespace {
 
-/// For the ingress of each node to follow the endpoints. One that takes longer fails to connect,
-/// and then holds the request.
-constexpr std::chrono::milliseconds kIngressFollowTime{100};
-constexpr std::chrono::milliseconds kDrainCheckInterval{20};
+constexpr std::chrono::milliseconds kDrainCheckInterval{10};
+/// The kernel removes and creates networks in turn, and so does the firewall.
+constexpr std::chrono::milliseconds kSuccessorStartTime{500};
 /// In the other states, the client has received all that was sent.
 constexpr quint32 kUnfinishedStates = 1U << TCP_SYN_RECV | 1U << TCP_ESTABLISHED |
                                       1U << TCP_CLOSE_WAIT | 1U << TCP_FIN_WAIT1 |
@@ -68,7 +68,7 @@ Task<> PodWorker::shortenDrain()
         if (std::exchange(seen, slices) != slices && hasLeftWithoutSuccessor(slices, m_key.name))
             break;
     }
-    co_await sleepFor(kIngressFollowTime);
+    co_await sleepFor(ingressFollowTime(objects()));
     QD_CO_TRY(co_await awaitNoClients(path));
     if (!m_machine.isDraining())
         co_return {};
@@ -77,6 +77,21 @@ Task<> PodWorker::shortenDrain()
     m_machine.endDrain();
     schedule();
     co_return {};
+}
+
+Task<> PodWorker::releaseNetwork()
+{
+    const auto released = co_await m_sandbox->release();
+    m_node.context.firewall->detach(m_uid);
+    co_return released;
+}
+
+Task<> PodWorker::releaseRemainingNetwork()
+{
+    if (!m_sandbox->exists())
+        co_return {};
+    co_await sleepFor(kSuccessorStartTime);
+    co_return co_await releaseNetwork();
 }
 
 /// Waits at most until the drain ends.

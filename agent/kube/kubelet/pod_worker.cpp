@@ -9,6 +9,7 @@
 #include "agent/kube/core/static_pod.h"
 #include "agent/kube/kubelet/device_manager.h"
 #include "agent/kube/kubelet/engine/compose_plan.h"
+#include "agent/kube/kubelet/engine/drain.h"
 #include "agent/kube/kubelet/engine/node_admission.h"
 #include "agent/kube/kubelet/engine/stop_plan.h"
 #include "agent/kube/kubelet/handlers.h"
@@ -372,13 +373,13 @@ Task<> PodWorker::createSandbox()
         done = co_await m_sandbox->connect();
     m_node.context.firewall->attach(pod, m_sandbox->address(), m_sandbox->access().namespacePath);
     if (done)
-        done = co_await m_node.context.firewall->admit(m_uid);
-    if (done)
         done = co_await addDockerResolver();
     if (done)
-        done = co_await applyFixedAddresses();
-    if (done)
         done = co_await createSlice();
+    if (done)
+        done = co_await m_node.context.firewall->admit(m_uid);
+    if (done)
+        done = co_await applyFixedAddresses();
     const QString id = randomHex(16);
     done = done.and_then([&] { return nativeruntime::writeFile(m_paths.marker(), id.toLatin1()); });
     if (!done) {
@@ -408,8 +409,9 @@ Task<> PodWorker::releaseSandbox(bool keepsData)
     auto removed = co_await detachNfsVolumes(m_paths);
     if (removed)
         removed = co_await inWorker(m_services.workers, removeVolumes, m_paths, keepsData);
-    const auto released = co_await m_sandbox->release();
-    m_node.context.firewall->detach(m_uid);
+    Result<void> released;
+    if (!m_machine.blocksClients() || !mayReleaseNetworkLast(m_machine.pod()))
+        released = co_await releaseNetwork();
     if (hasRunDirectory && !keepsData)
         ignore(co_await m_services.units.stop(
             podSlice(m_uid))); // an empty slice that remains is harmless
@@ -674,7 +676,9 @@ Task<> PodWorker::removeAll()
         ids += instance->record().id;
     for (const QString &id : std::as_const(ids))
         ignore(co_await removeRun(id));
-    const auto done = co_await inWorker(m_services.workers, removeTree, m_paths.state);
+    auto done = co_await releaseRemainingNetwork();
+    if (done)
+        done = co_await inWorker(m_services.workers, removeTree, m_paths.state);
     if (done && m_node.runtime.podContainers(m_uid).isEmpty()) {
         Q_EMIT removed();
         co_return {};

@@ -117,6 +117,8 @@ private:
     Task<> report();
     Task<> removeAll();
     Task<> shortenDrain();
+    Task<> releaseNetwork();
+    Task<> releaseRemainingNetwork();
     Task<> awaitNoClients(QString namespacePath);
 
     // pod_compose.cpp

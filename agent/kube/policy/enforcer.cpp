@@ -17,7 +17,7 @@ namespace {
 
 using Severity = ClusterEvent::Severity;
 
-/// Changes that arrive during this pause share the next pass.
+/// Changes that arrive during this pause share the next pass. It ends early for a pod that waits.
 constexpr std::chrono::milliseconds kPauseBetweenPasses{30};
 constexpr std::chrono::milliseconds kRepairDelay{200};
 constexpr std::chrono::seconds kPassRetryDelay{3};
@@ -115,6 +115,8 @@ Task<> Enforcer::settle(quint64 calicoIndex)
     if (!m_isAvailable)
         co_return {};
     schedule();
+    m_awaited = m_requested;
+    Q_EMIT progressed();
     const std::function<bool()> isDone = [this, count = m_requested] {
         return m_completed >= count;
     };
@@ -191,8 +193,10 @@ Task<> Enforcer::run()
         }
         m_completed = count;
         Q_EMIT progressed();
+        const std::function<bool()> isAwaited = [this] { return m_awaited > m_completed; };
+        const QDeadlineTimer pause(kPauseBetweenPasses);
         if (m_isMarked)
-            co_await sleepFor(kPauseBetweenPasses);
+            ignore(co_await waitUntil(this, &Enforcer::progressed, isAwaited, pause));
     }
     co_return {};
 }

@@ -70,6 +70,7 @@ private:
     bool m_filtersBridge = false;
     quint64 m_requested = 0; ///< counts the changes
     quint64 m_completed = 0; ///< the count at the start of the last finished pass
+    quint64 m_awaited = 0;   ///< the count that settle() last needed
     Result<void> m_outcome;  ///< of installing the rules in that pass
     network::Nftables m_nftables;
     std::unique_ptr<network::KernelMonitor> m_monitor; ///< on a Calico host

@@ -171,6 +171,21 @@ class Updates(IngressCase, BothSidesCase):
         self.assertEqual(self.kubectl(*inside, "wget", "-qO-", "127.0.0.1").stdout, "up")
 
     @proves()
+    def test_after_a_short_drain_the_address_and_the_link_are_released(self) -> None:
+        def is_taken() -> bool:
+            script = f"find /run/quarterdeck/native/addresses -name {address}; ls /run/quarterdeck/native/sandboxes"
+            found = "".join(self.cluster.in_node(number + 1, "sh", "-c", script, check=False).stdout
+                            for number in range(self.cluster.count))
+            return address in found or pod["metadata"]["uid"] in found
+
+        self.deploy("released", volumes=["data:/data"])
+        (pod,) = self.api.list("Pod", self.name)
+        address = pod["status"]["podIP"]
+        self.assertTrue(is_taken())
+        self.project.run("restart")
+        wait_for(lambda: not is_taken(), 30, "the old pod's network is released")
+
+    @proves()
     def test_a_domain_with_a_mistyped_port_harms_no_other(self) -> None:
         self.deploy("typo", labels={}).up("--force-recreate")
         (pod,) = self.pods()

@@ -278,7 +278,9 @@ void Supervisor::finishRun(int exitCode)
         output.pipe.reset();
     }
     logNotice(exitMessage(m_status));
-    waitForExit(spawnProcess(runc({"delete", "--force"})));
+    // With --force, runc 1.2 and later sleep for 100 ms even if nothing runs.
+    if (waitForExit(spawnProcess(runc({"delete"}))) != 0)
+        waitForExit(spawnProcess(runc({"delete", "--force"})));
     while (waitpid(-1, nullptr, WNOHANG) > 0) { // runc's intermediate processes
     }
 }

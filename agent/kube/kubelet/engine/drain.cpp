@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kubelet/engine/drain.h"
 
+#include "agent/kube/kubelet/engine/launch_plan.h"
 #include "shared/formats/kube/compose_options.h"
+#include "shared/formats/kube/default_subjects.h"
 
 namespace qd::kube::kubelet {
 
@@ -21,6 +23,15 @@ bool hasLeftWithoutSuccessor(const std::vector<ObjectPtr> &slices, const QString
     return !own.isEmpty() && !own.intersects(served);
 }
 
+std::chrono::milliseconds ingressFollowTime(const State &state)
+{
+    // A worker sees only its own Node. The only ingress of a single voter follows the same cache.
+    const auto &nodes = state.all(Kind::Node);
+    const bool isAlone =
+        nodes.size() == 1 && nodes.begin()->second->labels.contains(defaults::kRoleLabel);
+    return std::chrono::milliseconds(isAlone ? 15 : 100);
+}
+
 bool mayBlockClients(const QJsonObject &pod, const QList<QJsonObject> &nodePods)
 {
     for (const char *list : {"spec.initContainers", "spec.containers"}) {
@@ -36,6 +47,12 @@ bool mayBlockClients(const QJsonObject &pod, const QList<QJsonObject> &nodePods)
     };
     return !boolAt(pod, "spec.hostNetwork") && !composepod::optionsOf(pod).contains(u"networkOf") &&
            std::ranges::none_of(nodePods, isGuest);
+}
+
+bool mayReleaseNetworkLast(const QJsonObject &pod)
+{
+    return planPodSandbox(pod, {}).ports.isEmpty() &&
+           valueAt(pod, "metadata.finalizers").toArray().isEmpty();
 }
 
 } // namespace qd::kube::kubelet

@@ -117,6 +117,8 @@ public:
     bool isOrphan() const { return m_isOrphan; }
     bool isEnding() const { return m_endAtMs.has_value(); }
     bool isDraining() const { return m_drainedAtMs > m_seen.nowMs; }
+    /// The drain has ended early, because clients wait for the pod's successor.
+    bool blocksClients() const { return !m_acceptsClients; }
     /// Its phase is not decided yet. That includes a deleted pod in its grace period.
     bool canEvict() const { return !m_isReleasing && outcome().isEmpty(); }
     /// No container runs or will run, and the sandbox has been released.

@@ -175,6 +175,17 @@ private Q_SLOTS:
             QVERIFY(!mayBlockClients(SimulatedNode(spec).pod, {}));
     }
 
+    void aNetworkWithPortsOfTheNodeIsReleasedBeforeItsPodEnds()
+    {
+        SimulatedNode node("{'containers':[{'name':'a','ports':[{'containerPort':80}]}]}");
+        QVERIFY(mayReleaseNetworkLast(node.pod));
+        setAt(node.pod, "metadata.finalizers", QJsonArray{"example.com/keep"});
+        QVERIFY(!mayReleaseNetworkLast(node.pod));
+        const char *published =
+            "{'containers':[{'name':'a','ports':[{'containerPort':80,'hostPort':80}]}]}";
+        QVERIFY(!mayReleaseNetworkLast(SimulatedNode(published).pod));
+    }
+
     void extraStartupProbesOfAHandoverThinOutAndDoNotCount()
     {
         SimulatedNode node("{'containers':[{'name':'a','startupProbe':{'exec':{},'periodSeconds':2,"
