@@ -10,6 +10,7 @@
 #include "shared/base/log.h"
 #include "shared/base/shutdown.h"
 #include "shared/base/single_shot_timer.h"
+#include "shared/os/libc/libc.h"
 #include "shared/os/program_pages.h"
 #include "shared/os/replace_file.h"
 
@@ -397,8 +398,11 @@ void Daemon::connectManager()
     keepLogRules();
     obeyFiles();
     connect(m_manager.get(), &Manager::jobRemoved, this, [this] { onJobRemoved(); });
-    // Jobs run through most of the program, of which an idle engine needs little.
-    auto *const idle = new SingleShotTimer(os::releaseProgramPages);
+    // An idle engine needs little of the heap and the program that its jobs have used.
+    auto *const idle = new SingleShotTimer([] {
+        libc::releaseFreeMemory();
+        os::releaseProgramPages();
+    });
     idle->setParent(this);
     connect(m_manager.get(), &Manager::jobRemoved, idle, [idle] {
         idle->start(std::chrono::seconds(5));
