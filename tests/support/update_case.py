@@ -13,7 +13,7 @@ from qdtest import SOURCE, Case, program, wait_for
 sys.path.append(os.path.join(SOURCE, "tools"))
 import release  # noqa: E402
 
-BUILT_IN_VERSION = "0.4.0"
+BUILT_IN_VERSION = "0.5.0"
 USR_A, USR_B = 3, 4
 
 
