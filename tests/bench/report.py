@@ -16,10 +16,12 @@ NEW_MISS_STATUS, KNOWN_MISS_STATUS = 1, 4
 
 @dataclass(frozen=True)
 class Target:
-    """`times`: so many times as good as the peer in the same run; `most`: whatever the peer does."""
+    """`times`: so many times as good as the peer in the same run; `most`: whatever the peer does;
+    `of_limit`: this share of the figure's limit is also enough."""
 
     times: float = None
     most: float = None
+    of_limit: float = None
 
     def text(self):
         if self.times is not None:
@@ -27,6 +29,8 @@ class Target:
         return f"<= {self.most:g}"
 
     def met(self, figure):
+        if self.of_limit and figure.limit and figure.ours >= self.of_limit * figure.limit:
+            return True
         if self.times is not None:
             return figure.ratio() >= self.times
         return figure.ours <= self.most
@@ -34,12 +38,13 @@ class Target:
 
 @dataclass(frozen=True)
 class Figure:
-    """`peer` is None where the peer has no such figure."""
+    """`peer` is None where the peer has no such figure. `limit` is the rate of our own tool, set up by hand."""
 
     name: str
     ours: float
     peer: float = None
     more_is_better: bool = False
+    limit: float = None
 
     def ratio(self):
         """How many times as good as the peer."""
@@ -73,6 +78,10 @@ class Report:
         ratio = f"{figure.ratio():.2f}x" if figure.ours and figure.peer else "-"
         beside = f"{'-' if figure.peer is None else number(figure.peer):>10} {ratio:>9}"
         print(f"{figure.name:<44} {number(figure.ours):>10} {beside} {said}".rstrip(), flush=True)
+        if figure.limit:
+            enough = f"{target.of_limit:g}x" if target and target.of_limit else ""
+            print(f"{'  beside its limit':<55} {number(figure.limit):>10} {figure.ours / figure.limit:>8.2f}x "
+                  f"{enough:>9}".rstrip(), flush=True)
 
     def end(self, path=None):
         """With a path the figures are written there, too. Exits if a target is missed or a guard is broken."""

@@ -27,7 +27,7 @@ def run(*figures: Figure, options: str = "") -> tuple[int | str, str]:
     """The exit status or error message of a benchmark that measures these figures, and its output."""
     with contextlib.redirect_stdout(io.StringIO()) as output, mock.patch.object(sys, "argv", ["", *options.split()]):
         try:
-            report = Report("peer", {KNOWN: Target(most=120), "rate": Target(times=2)}, GUARDS)
+            report = Report("peer", {KNOWN: Target(most=120), "rate": Target(times=2, of_limit=0.9)}, GUARDS)
             for figure in figures:
                 report.tell(figure)
             report.end()
@@ -114,6 +114,10 @@ class Targets(BenchmarkCase):
         self.assertEqual(status_of(slow, Figure(KNOWN, 121)), 1)
         with mock.patch.dict(os.environ, QD_BENCH_SHORT_RUN="1"):
             self.assertEqual(status_of(slow), 0)
+
+    def test_a_rate_near_its_limit_is_enough(self) -> None:
+        self.assertEqual(status_of(Figure("rate", 19, 10, True, limit=21)), 0)
+        self.assertEqual(status_of(Figure("rate", 19, 10, True, limit=22)), 1)
 
     def test_each_known_miss_is_documented_and_misses_its_benchmarks_target(self) -> None:
         page = Path(SOURCE, "docs/performance.md").read_text(encoding="utf-8")

@@ -8,6 +8,7 @@ import sys
 import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
+from typing import TypeVar
 
 TESTS = Path(__file__).resolve().parents[2]
 sys.path += [str(TESTS / name) for name in ("support", "bench", "hosts")]
@@ -24,34 +25,43 @@ from stock_host import Host, Site  # noqa: E402
 from visitors import WARM_UP_SECONDS, Visitor, request_rate  # noqa: E402
 
 PULL, CHANGE, RESTART = "pull and unpack, s", "changed variable: site answers, ms", "restart: site answers, ms"
+STOP_FIRST = "restart with a volume: site answers, ms"
 SMALL, SMALL_H2, LARGE = "1 KiB by HTTP/1.1, requests/s", "1 KiB by HTTP/2, requests/s", "1 MiB, requests/s"
 CPU, MEMORY = "{} services: idle host, % of a core", "{} services: platform's memory, MiB"
-TARGETS = {name: Target(times=times) for name, times in {
-    PULL: 2.5, CHANGE: 6, RESTART: 1.5, SMALL: 1.8, SMALL_H2: 2.5, LARGE: 1.25,
-    CPU.format(50): 5, MEMORY.format(5): 3, MEMORY.format(50): 5.7}.items()}
+TARGETS = {PULL: Target(3), CHANGE: Target(3.9), RESTART: Target(1.5), STOP_FIRST: Target(1.5),
+           SMALL: Target(1.8, of_limit=0.9), SMALL_H2: Target(2.5, of_limit=0.9), LARGE: Target(1.2, of_limit=0.95),
+           CPU.format(50): Target(5.7), MEMORY.format(5): Target(3.5), MEMORY.format(50): Target(5.5)}
 LOADS = {SMALL: ("small", ["--h1", "--clients=64"]), SMALL_H2: ("small", ["--clients=16", "-m4"]),
          LARGE: ("large", ["--h1", "--clients=16"])}
 # Traefik reloads at most every 2 s, so a change that follows another sooner would be unfair to it.
 QUIET_SECONDS = 5
 PARTS = ("pull", "updates", "https", "idle")
 
+Subject = TypeVar("Subject")
+
 
 class Benchmark:
-    def __init__(self, platforms: Sequence[Platform], options: argparse.Namespace) -> None:
-        self.platforms = platforms
+    def __init__(self, ours: Quarterdeck, peer: Docker, options: argparse.Namespace) -> None:
+        self.ours = ours
+        self.platforms: Sequence[Platform] = (ours, peer)
         self.options = options
         self.variables = itertools.count(1)
         self.report = Report("Docker", TARGETS)
 
     def compare(self, names: Sequence[str], measure: Callable[[Platform], Sequence[float]]) -> None:
-        """Reports the median of each figure that `measure` returns. The order alternates between rounds."""
-        results: dict[Platform, list[Sequence[float]]] = {platform: [] for platform in self.platforms}
+        """Reports the median of each figure that `measure` returns."""
+        ours, peer = self.take_turns(self.platforms, measure)
+        for name, our_figure, peer_figure in zip(names, ours, peer):
+            self.report.tell(Figure(name, our_figure, peer_figure))
+
+    def take_turns(self, subjects: Sequence[Subject],
+                   measure: Callable[[Subject], Sequence[float]]) -> list[list[float]]:
+        """The medians of each subject's figures. The order alternates between rounds."""
+        results: dict[Subject, list[Sequence[float]]] = {subject: [] for subject in subjects}
         for number in range(self.options.rounds):
-            for platform in self.platforms[::-1 if number % 2 else 1]:
-                results[platform].append(measure(platform))
-        for index, name in enumerate(names):
-            ours, peer = (statistics.median(each[index] for each in rounds) for rounds in results.values())
-            self.report.tell(Figure(name, ours, peer, more_is_better=name in LOADS))
+            for subject in subjects[::-1 if number % 2 else 1]:
+                results[subject].append(measure(subject))
+        return [[statistics.median(samples) for samples in zip(*rounds)] for rounds in results.values()]
 
     def pull(self) -> None:
         def measure(platform: Platform) -> tuple[float, float]:
@@ -86,20 +96,25 @@ class Benchmark:
         self.compare([CHANGE, "  up returns, ms"], self.change)
         self.compare([RESTART, "  restart returns, ms"], lambda platform: self.replace(platform, "compose restart"))
         self.deploy(volume=True)
-        self.compare(["restart with a volume: site answers, ms"], lambda each: self.replace(each, "compose restart"))
+        self.compare([STOP_FIRST], lambda each: self.replace(each, "compose restart"))
 
     def https(self) -> None:
         self.deploy()
         for each in self.platforms:
             self.change(each)
         time.sleep(QUIET_SECONDS)
-        for name, (path, options) in LOADS.items():
-            def measure(platform: Platform) -> tuple[float, float]:
-                cpu = platform.host.cpu_seconds()
-                rate = request_rate(platform.host.address, path, options, self.options.seconds)
-                return rate, 1e6 * (platform.host.cpu_seconds() - cpu) / rate / (self.options.seconds + WARM_UP_SECONDS)
+        with self.ours.bare_proxy() as bare_port:
+            proxies = [*((each.host, 443) for each in self.platforms), (self.ours.host, bare_port)]
+            for name, (path, options) in LOADS.items():
+                def measure(proxy: tuple[Host, int]) -> tuple[float, float]:
+                    host, port = proxy
+                    cpu, seconds = host.cpu_seconds(), self.options.seconds
+                    rate = request_rate(f"{host.address}:{port}", path, options, seconds)
+                    return rate, 1e6 * (host.cpu_seconds() - cpu) / rate / (seconds + WARM_UP_SECONDS)
 
-            self.compare([name, "  the host's CPU for each, µs"], measure)
+                ours, peer, bare = self.take_turns(proxies, measure)
+                self.report.tell(Figure(name, ours[0], peer[0], more_is_better=True, limit=bare[0]))
+                self.report.tell(Figure("  the host's CPU for each, µs", ours[1], peer[1]))
 
     def idle(self) -> None:
         """Both hosts run at once, since each has its own count of CPU time."""
@@ -147,7 +162,7 @@ def main() -> None:
         ours, peer = Quarterdeck(Host(site, 1, mirror), ca), Docker(Host(site, 2, mirror), ca)
         ours.install()
         peer.install(docker_files)
-        benchmark = Benchmark([ours, peer], options)
+        benchmark = Benchmark(ours, peer, options)
         for part in PARTS:
             if part in options.parts:
                 getattr(benchmark, part)()

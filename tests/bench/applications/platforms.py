@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Two stock hosts that run the same Compose file: one with Quarterdeck, and one with Docker, Compose and Traefik."""
+import contextlib
 import json
+import re
 import shutil
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 import archives
-from qdtest import SOURCE
+from qdtest import SOURCE, wait_for
 from stock_host import Host
 
 IMAGE = "stack:1"
@@ -21,6 +23,16 @@ LABELS = {"traefik.enable": "true", "traefik.http.routers.site.rule": f"Host(`{D
           "traefik.http.routers.site.tls": "true", "traefik.http.services.site.loadbalancer.server.port": "80"}
 HEALTH_CHECK = {"test": ["CMD", "curl", "-fsS", "http://127.0.0.1/health"], "interval": "10s"}
 DOCKER_EXTRAS = ("ca-certificates", "pigz")  # Docker pulls faster with pigz
+BARE_PORT = 8443
+BARE_PROXY = """defaults
+  mode http
+  timeout connect 2s
+  timeout client 75s
+  timeout server 75s
+listen site
+  bind :{port} ssl alpn h2,http/1.1 {certificates}
+  server pod {pod}
+"""
 WORKLOAD_PROGRAMS = ("nginx", "curl")
 
 
@@ -76,6 +88,21 @@ class Quarterdeck(Platform):
         self.host.run("quarterdeckd init --start")
         self.run("certificate issuer cluster")
         self.run("ingress enable")
+
+    @contextlib.contextmanager
+    def bare_proxy(self) -> Iterator[int]:
+        """The ingress's own program, certificate and pod with a minimal configuration. Gives its port."""
+        directory = "/run/quarterdeck/ingress"
+        ingress = self.host.output(f"cat {directory}/haproxy.cfg")
+        (certificates,), (pod,) = re.findall(r"crt-list \S+", ingress), re.findall(r"server ([\d.]+:80) ", ingress)
+        self.host.write("/srv/bare.cfg", BARE_PROXY.format(port=BARE_PORT, certificates=certificates, pod=pod))
+        self.host.run(f"systemd-run --quiet --collect --unit bare --working-directory {directory} "
+                      "/opt/quarterdeck/current/tools/haproxy -db -f /srv/bare.cfg")
+        wait_for(lambda: self.host.attempt(f": </dev/tcp/127.0.0.1/{BARE_PORT}").returncode == 0, 30, "HAProxy listens")
+        try:
+            yield BARE_PORT
+        finally:
+            self.host.run("systemctl stop bare")
 
 
 class Docker(Platform):

@@ -71,9 +71,9 @@ class Visitor:
         return 1000 * answers.get(), 1000 * returned.result()
 
 
-def request_rate(address: str, path: str, options: Sequence[str], seconds: int) -> float:
+def request_rate(endpoint: str, path: str, options: Sequence[str], seconds: int) -> float:
     """Responses per second. Any failed request is an error."""
-    text = subprocess.check_output(["h2load", f"--duration={seconds}", f"--connect-to={address}:443", *options,
+    text = subprocess.check_output(["h2load", f"--duration={seconds}", f"--connect-to={endpoint}", *options,
                                     f"--warm-up-time={WARM_UP_SECONDS}", f"https://{DOMAIN}/{path}"], text=True)
     succeeded = re.search(r"([1-9]\d*) succeeded, 0 failed, 0 errored", text)
     protocol = "http/1.1" if "--h1" in options else "h2"
