@@ -51,6 +51,23 @@ Result<void> syncFileSystem(const QString &directory)
     return {};
 }
 
+/// The space that a copy of a volume takes outside these of its directories.
+Task<qint64> usageWithout(QString copy, QStringList directories)
+{
+    QD_CO_TRY_ASSIGN(whole, co_await trash::diskUsage(copy));
+    qint64 bytes = *whole;
+    for (const QString &directory : std::as_const(directories)) {
+        const QString path = copy + u'/' + directory;
+        // A path through a symbolic link may lead out of the volume.
+        if (QFileInfo(path).canonicalFilePath() !=
+            QFileInfo(copy).canonicalFilePath() + u'/' + directory)
+            continue;
+        QD_CO_TRY_ASSIGN(part, co_await trash::diskUsage(path));
+        bytes -= *part;
+    }
+    co_return std::max<qint64>(bytes, 0);
+}
+
 /// It can be repeated. A crash between its two renames loses only the converted data.
 Result<void> installUpgraded(const QString &scratch, const volumes::CopyPaths &paths)
 {
@@ -173,6 +190,11 @@ Task<> NodeDatabases::merge(api::PartialCopy request)
     const QString &state = m_context.agent.workloads.stateDirectory;
     QD_CO_TRY_ASSIGN(paths, volumes::CopyPaths::of(state, request.volume, request.copy));
     const QString present = volumes::directoryOf(state, **volume);
+    QD_CO_TRY_ASSIGN(needed, co_await usageWithout(present, request.directories));
+    QD_CO_TRY_ASSIGN(held, co_await usageWithout(paths->data, request.directories));
+    auto reserving = control::reserveRoom(
+        paths->data, std::max<qint64>(*needed - *held, 0), control::RoomUse::Volume);
+    QD_CO_TRY_ASSIGN(room, co_await reserving);
     QD_CO_TRY(co_await volumes::mirrorDirectory(present, paths->data, request.directories));
     co_return co_await inWorker(fileWorkers(), syncFileSystem, paths->data);
 }

@@ -258,8 +258,10 @@ Task<deploy::DataCopy> SavedData::restore(Scope scope, deploy::DataPoint data, Q
     const auto ended = co_await waitUntil<operations::RecordMirror>(
         &m_trash.restores, &operations::RecordMirror::changed, hasEnded, deadline);
     const trash::Restore outcome = m_trash.restores.all().value(name);
-    if (!ended)
-        co_return fail(code::unreachable, "The restore waits: " + outcome.message);
+    const Error waiting{code::unreachable, "The restore waits: " + outcome.message};
+    if (!ended) // copying a volume's other files can take hours
+        co_return fail(
+            outcome.directories.isEmpty() ? waiting : Error(waiting).with("running", {}));
     if (outcome.step == trash::Restore::Failed)
         co_return fail(deploy::withoutRetry({code::conflict, outcome.message}));
     co_return deploy::DataCopy{data.id, outcome.notes};

@@ -188,7 +188,11 @@ struct Attempt {
         const QString id = restoreIdOf(record.id, run.isRollingBack());
         if (source.kind != data::kBackup || record.isInCluster)
             QD_CO_TRY(co_await markWriter(id, beganMs));
-        QD_CO_TRY_ASSIGN(copy, co_await target.restore(source, id));
+        const auto copy = co_await target.restore(source, id);
+        // It would still switch the data after this deployment has given up and rolled back.
+        if (!copy && copy.error().detail.contains("running"))
+            co_return false;
+        QD_CO_TRY(copy);
         record.notes += copy->warnings;
         record.undo = copy->undo;
         if (!copy->restoreId.isEmpty() && copy->restoreId != id) // an attempt was abandoned

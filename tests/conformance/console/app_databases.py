@@ -232,6 +232,22 @@ class GoingBack(DatabaseCase):
         self.assertEqual(self.photos("album"), ["edited:2", "new:2", "newer:3"])
 
     @proves()
+    def test_without_room_for_the_other_files_none_is_copied(self) -> None:
+        def volumes(node: int) -> str:
+            return f"{self.cluster.dir}/node-{node}/state/kube/volumes"
+
+        for node in (1, 2):
+            self.cluster.in_node(node, "mount", "--mkdir", "-t", "tmpfs", "-o", "size=900m", "small", volumes(node))
+        self.create_with_photos("full", "./db")
+        self.project("full", 18, source="./db")
+        back = self.upgrade("full")
+        self.sh("full", "cd /files; for n in $(seq 50); do head -c 10000000 /dev/zero >photo-$n; done")
+        self.refused("other files of .* cannot be kept", *back)
+        node = int(self.volume("full")["nodeName"][-1])
+        self.assertEqual(len(self.cluster.in_node(node, "find", volumes(node), "-name", "photo-*").stdout.split()), 50)
+        self.assertEqual(self.major("full"), 18)
+
+    @proves()
     def test_a_moved_volume_has_to_return_first(self) -> None:
         self.create_with_photos("away", "./db")
         self.project("away", 18, source="./db")
