@@ -9,6 +9,7 @@
 #include "shared/formats/kube/status.h"
 #include "shared/formats/kube/yaml.h"
 #include "shared/protocol/application/record.h"
+#include "shared/protocol/planning/docker_access.h"
 
 #include <QDir>
 
@@ -25,7 +26,7 @@ constexpr qsizetype kMinMaskedLength = 6;
 /// In messages, and as the note of its revision.
 QString titleOf(const QString &commit)
 {
-    return "Commit " + commit.left(12);
+    return deploy::kCommitNote + commit.left(12);
 }
 
 compose::Files filesWithin(const QString &root)
@@ -229,10 +230,10 @@ QString runningCommitOf(const QList<deploy::Revision> &history, const QString &l
         return source.commit;
     // Earlier releases name the commit only in the note of the revision that was made from it.
     const QString note = definition::originalOf(history).note;
-    return note == titleOf(lastDeployed) ||
-                   (source.origin == definition::origin::kGit && !note.startsWith(u"Commit "))
+    return note == titleOf(lastDeployed) || (source.origin == definition::origin::kGit &&
+                                             !note.startsWith(deploy::kCommitNote))
                ? lastDeployed
-               : note.section("Commit ", 1);
+               : note.section(deploy::kCommitNote, 1);
 }
 
 Task<QStringList> deployCommit(kubeclient::Client client, Checkout checkout, Task<QString> cloning)

@@ -69,6 +69,24 @@ Task<bool> describeOwnTraefik(Target *cluster, Plan *plan)
     co_return true;
 }
 
+/// For a plan after which a Traefik still has the routes. The leader's label is then no change.
+void leaveRoutes(Plan &plan)
+{
+    for (Change &change : plan.changes) {
+        if (change.action != Change::Update || !dockerview::isWithheld(change.before) ||
+            dockerview::routeKindOf(change.object) != RouteKind::Yields)
+            continue;
+        for (QJsonObject *each : {&change.object, &change.after})
+            kube::setEntry(
+                *each, "metadata.labels", dockerview::kRouteLabel, dockerview::kWithheld);
+        const auto isSame = [&change](const char *path) {
+            return kube::valueAt(change.before, path) == kube::valueAt(change.after, path);
+        };
+        if (isSame("spec") && isSame("metadata.labels") && isSame("metadata.annotations"))
+            change.action = Change::Unchanged;
+    }
+}
+
 /// For a plan after which no Traefik sees the application's labels.
 void returnRoutes(Plan &plan)
 {
@@ -103,7 +121,9 @@ void returnRoutes(Plan &plan)
 
 void keepWithheld(QJsonObject &object, const QJsonObject &stored, const Application &application)
 {
-    if (application.note == kUpdateNote && dockerview::isWithheld(stored))
+    const bool isUnattended =
+        application.note == kUpdateNote || application.note.startsWith(kCommitNote);
+    if (isUnattended && dockerview::isWithheld(stored))
         kube::setEntry(object, "metadata.labels", dockerview::kRouteLabel, dockerview::kWithheld);
 }
 
@@ -141,12 +161,13 @@ Task<> describeDockerAccess(Target *cluster, Plan *plan)
 
     const QString traefik = dockerview::traefiksOf(grants);
     QD_CO_TRY_ASSIGN(hasOwnTraefik, co_await describeOwnTraefik(cluster, plan));
-    if (*hasOwnTraefik)
-        co_return {};
-    if (traefik.isEmpty() || !isUnconfined) {
+    if (!*hasOwnTraefik && (traefik.isEmpty() || !isUnconfined)) {
         returnRoutes(*plan);
         co_return {};
     }
+    leaveRoutes(*plan);
+    if (*hasOwnTraefik)
+        co_return {};
     for (const auto &[host, kind] : routes.asKeyValueRange()) {
         if (kind == RouteKind::Yields)
             plan->warnings +=

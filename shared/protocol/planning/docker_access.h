@@ -6,7 +6,11 @@
 
 namespace qd::deploy {
 
-/// An update of images may run unattended, so it returns no host from a Traefik to the ingress.
+/// The note of a revision from Git begins with this.
+inline constexpr QLatin1String kCommitNote("Commit ");
+
+/// An update of images or a commit may be deployed unattended, so neither returns a host from a
+/// Traefik to the ingress.
 void keepWithheld(QJsonObject &object, const QJsonObject &stored, const Application &application);
 
 /// Adds warnings that say what each view of docker.sock will show and, beside a Traefik that sees

@@ -1,1 +1,1 @@
-qd_test(tst_deployment_rules SOURCES tst_deployment_rules.cpp LINKS qd_deployment)
+qd_test(tst_deployment_rules SOURCES tst_deployment_rules.cpp LINKS qd_deployment qd_planning)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/formats/kube/docker_view.h"
 #include "shared/protocol/deployment/claims.h"
 #include "shared/protocol/deployment/runner.h"
+#include "shared/protocol/planning/docker_access.h"
 #include "tests/support/proof.h"
 
 #include <QTest>
@@ -78,6 +80,8 @@ private:
     Task<DataCopy> restore(DataPoint data, QString) override
     {
         writes += "restore " + data.claims.join(u',') + " from " + data.id;
+        if (data.id == u"slow")
+            co_return fail(Error{code::unreachable, "It waits"}.with("running", {}));
         co_return DataCopy();
     }
     Task<QByteArray> readLog(QJsonObject, QString, bool) override { co_return QByteArray(); }
@@ -260,6 +264,34 @@ private Q_SLOTS:
         skipTo(Step::Restore);
         m_run.abortedBy = "maria";
         QCOMPARE(attempt(), "restore data-db-0 from earlier");
+    }
+
+    void aRestoreThatStillRunsIsNeverGivenUp()
+    {
+        m_order.options.restoreFrom = "slow";
+        skipTo(Step::Restore);
+        m_run.wait.erringSinceMs = m_target.nowMs() - 3'700'000;
+        QCOMPARE(attempt(), "restore data-db-0 from slow");
+        QVERIFY(m_run.deployment.isRunning() && !m_run.isRollingBack());
+        QCOMPARE(nextStep(), Step::Restore);
+    }
+
+    void anUnattendedDeploymentReturnsNoHostToTheIngress()
+    {
+        namespace view = kube::dockerview;
+        const auto routeThat = [](const char *value) {
+            QJsonObject ingress = shopObject("Ingress", "web");
+            kube::setEntry(ingress, "metadata.labels", view::kRouteLabel, value);
+            return ingress;
+        };
+        const auto staysWithheld = [&](const QString &note) {
+            QJsonObject manifest = routeThat(view::kYields);
+            keepWithheld(manifest, routeThat(view::kWithheld), {.note = note});
+            return view::isWithheld(manifest);
+        };
+        QVERIFY(staysWithheld("Update"));
+        QVERIFY(staysWithheld("Commit 0123456789ab"));
+        QVERIFY(!staysWithheld("Rollback to 1"));
     }
 
     void aLaterRevisionKeepsItsData()
