@@ -345,9 +345,10 @@ class Traefik(SocketCase, IngressCase):
             self.assertIn(f"{name}.test is served by the Traefik of edge/edge", said)
             self.through_traefik(f"{name}.test", 200, f"new {name}", self.LOGIN)
             self.responds(404, f"{name}.test")
-        routes = self.api.list("Ingress", "blog")
+        listing = ("-n", "blog", "get", "ingress", "-o", "jsonpath={.items[0].metadata.resourceVersion}")
+        version = self.kubectl(*listing).stdout
         self.site("blog", "new blog")
-        self.assertEqual(self.api.list("Ingress", "blog"), routes, "an unchanged project rewrites no route")
+        self.assertEqual(self.kubectl(*listing).stdout, version, "an unchanged project rewrites no route")
         self.up("stranger", {}, idle={"image": "busybox", "command": ["sh", "-c", IDLE], "restart": "always"})
         self.expect("idle.stranger", "", "web.shop:8080")
         self.restart_agent(1)

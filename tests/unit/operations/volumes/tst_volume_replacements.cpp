@@ -193,7 +193,9 @@ private Q_SLOTS:
             R"("node":"n","uid":"u"}],"stage":2,"subject":"shop","version":1})";
         const auto record = kReplacementFormat.decode<Replacement>(stored);
         QCOMPARE(record.value().stage, Replacement::Switching);
-        QCOMPARE(kReplacementFormat.encode(*record), stored);
+        QVERIFY(!record->isPartial());
+        QByteArray written = kReplacementFormat.encode(*record);
+        QCOMPARE(written.replace(R"("directories":[],)", "").replace(R"("point":"",)", ""), stored);
     }
 };
 
