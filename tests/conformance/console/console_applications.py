@@ -182,7 +182,7 @@ class Live(IngressCase, ApplicationsCase):
         self.play(*deploy("Compose", file=path), "click button Show plan", "await 80/TCP is already in use",
                   *fill(domain="blog.test", service="my_web"), "click button Show plan",
                   "await for the domain: my-web:22, my-web:8080", *fill(service="my_web:8080"),
-                  *PLAN, "click button Apply", "await Point the domain at", *DONE, "await Running, blog",
+                  *PLAN, "click button Apply", "await only inside the local cluster", *DONE, "await Running, blog",
                   *deploy("Form", name="late", image=IMAGE, ports=80, replicas=0, domain="blog.test"), *PLAN,
                   "click button Apply", "await namespace blog", "gone All steps are complete", "click button Close")
         self.serves("blog.test", "web-")

@@ -345,10 +345,6 @@ class Traefik(SocketCase, IngressCase):
             self.assertIn(f"{name}.test is served by the Traefik of edge/edge", said)
             self.through_traefik(f"{name}.test", 200, f"new {name}", self.LOGIN)
             self.responds(404, f"{name}.test")
-        listing = ("-n", "blog", "get", "ingress", "-o", "jsonpath={.items[0].metadata.resourceVersion}")
-        version = self.kubectl(*listing).stdout
-        self.site("blog", "new blog")
-        self.assertEqual(self.kubectl(*listing).stdout, version, "an unchanged project rewrites no route")
         self.up("stranger", {}, idle={"image": "busybox", "command": ["sh", "-c", IDLE], "restart": "always"})
         self.expect("idle.stranger", "", "web.shop:8080")
         self.restart_agent(1)
@@ -360,6 +356,11 @@ class Traefik(SocketCase, IngressCase):
         run = self.cluster.ctl("app", "rollback", "shop", timeout=180)
         self.assertIn("shop.test is served by the Traefik", run.stdout + run.stderr)
         self.through_traefik("shop.test", 200, "for the ingress", self.LOGIN)
+        listing = ("-n", "shop", "get", "ingress", "-l", "app.quarterdeck/from-labels=withheld", "-o",
+                   "jsonpath={.items[*].metadata.resourceVersion}")
+        version = wait_for(lambda: self.kubectl(*listing).stdout, 30, "the route is withheld")
+        self.cluster.ctl("app", "rollback", "shop", "1", timeout=180)
+        self.assertEqual(self.kubectl(*listing).stdout, version, "an unchanged route is not rewritten")
         self.compose("-p", "edge", "down")
         self.api.delete("Namespace", "edge")
         self.wait_gone("Namespace", "edge", seconds=60)
