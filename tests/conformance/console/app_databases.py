@@ -521,6 +521,7 @@ class Window(DatabaseCase, PageCase):
             "click #deploy.upgrades", "await Roll back if it does not become healthy [disabled]",
             "picture plan", *APPLY,
         ], "--config", self.config_directory(), "--profile", "local")
+        console.process.wait(600)  # each step has its own deadline, and an upgrade takes minutes on a busy machine
         self.finish(console)
         record = self.api.call("GET", "/quarterdeck-deployments/v1/shop/shop")["items"][0]
         self.assertFalse(record["options"]["rollsBack"])
