@@ -206,6 +206,15 @@ void keepRestartStamp(QJsonObject &object, const QJsonObject &stored)
         kube::setEntry(object, "spec.template.metadata.annotations", key, stamp);
 }
 
+/// A workload that was created stopped has applied its mark, which the next apply would remove.
+void keepStopMark(QJsonObject &object, const QJsonObject &stored)
+{
+    QJsonObject marked = object;
+    applications::setStoppedReplicas(marked, applications::stoppedReplicasOf(stored));
+    if (applications::isStopped(stored) && applications::isStopped(marked))
+        object = marked;
+}
+
 /// A confined user cannot read kube-system, and gets the choice with the namespace's deployments.
 Task<bool> hasDefault(Target *cluster, Application app, kube::SwitchName name, const char *field)
 {
@@ -250,6 +259,7 @@ Task<Change> planObject(Survey *cluster, Plan *plan, QJsonObject object)
     const bool exists = !stored->isEmpty();
     keepPins(object, *stored, cluster->pins);
     keepRestartStamp(object, *stored);
+    keepStopMark(object, *stored);
     keepWithheld(object, *stored, app);
     Change change{exists ? Change::Update : Change::Create, object, *stored, object};
     if (const QString owner = ownerOf(*stored); exists && kind != u"Namespace") {
