@@ -15,8 +15,9 @@ set(options LABEL simulation AREA operations CPU_BOUND)
 qd_add_test(NAME operations_simulation COMMAND qd-simulate-operations --sweep --sample 1 --seeds 8 ${options})
 qd_add_test(NAME operations_simulation_sequences COMMAND qd-simulate-operations --workflows sequences --seeds 10 ${options})
 qd_add_test(NAME operations_simulation_applications COMMAND qd-simulate-operations --workflows applications --seeds 20 ${options})
-# Clock steps during a removal or a retry, restores that wait for a node, and tasks of renamed services.
-foreach(seed 20352 20877 20991 25037 25156 25646 25919 27673 40014 42216 50978 60024 60187)
+# A half-erased entry, a service created stopped, clock steps during a removal or a retry, restores that wait for a node,
+# and tasks of renamed services.
+foreach(seed 474 1731 20352 20877 20991 25037 25156 25646 25919 27673 40014 42216 50978 60024 60187)
     qd_add_test(NAME operations_simulation_applications_seed_${seed} COMMAND qd-simulate-operations --workflows applications
         --first ${seed} --seeds 1 ${options})
 endforeach()

@@ -90,6 +90,26 @@ selectionFor(Selection selection, const Contents &contents, const QList<Deleted>
     return selection;
 }
 
+/// Notes on what the revision defines and the restore cannot bring back, as after an interrupted
+/// `trash empty`. A Job or a bare pod never returns.
+QStringList notesOnLostObjects(const Selection &selection, const QList<Deleted> &returning)
+{
+    QStringList notes;
+    for (const QJsonObject &object : selection.last.application.objects) {
+        const kube::Resource *type = kube::findResource(kube::stringAt(object, "kind"));
+        if (!type || type->apiVersion() != kube::stringAt(object, "apiVersion") ||
+            type->kind == kube::Kind::Job || type->kind == kube::Kind::Pod)
+            continue;
+        kube::Key key = kube::keyOf(type->kind, object);
+        if (type->has(kube::Resource::Namespaced) && key.ns.isEmpty())
+            key.ns = selection.last.application.ns;
+        if (!selection.state.find(key) && std::ranges::count(returning, key, &Deleted::key) == 0)
+            notes += saved_objects::describe(key) + " is not in the trash; deploy " +
+                     selection.application + " again to create it";
+    }
+    return notes;
+}
+
 } // namespace
 
 int revisionNumberOf(const Deleted &record)
@@ -167,6 +187,9 @@ Result<Restore> followRecords(
         }
         for (const Deleted &each : std::as_const(stoppedEarly))
             restore.objects += each.uid;
+        if (!selection.isDeployed)
+            restore.notes +=
+                notesOnLostObjects(selection, objectsToRestore(state, contents, restore));
     }
     return restore;
 }

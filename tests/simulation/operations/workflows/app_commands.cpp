@@ -358,7 +358,10 @@ Task<> undelete(User *user, QString variant)
     QD_CO_TRY(co_await change(user, "undelete", request));
     if (variant == u"plain")
         user->tasks += user->removedTasks;
-    co_return {};
+    if (user->promise.output.filter("is not in the trash; deploy").isEmpty())
+        co_return {};
+    user->seen = View::now(); // what the next plan starts from
+    co_return co_await up(user, "same");
 }
 
 /// Erases the entries that have no data, as their expiry would.

@@ -91,11 +91,17 @@ private Q_SLOTS:
         add(Kind::Secret, revision, 1'010'000);
 
         const Restore requested{.objects = {"db", "postgres", "quarterdeck.shop.v2"}};
-        const auto selected =
-            followRecords(m_cluster->state, m_contents, requested, [&](const QString &uid) {
-                return saved[uid];
-            });
-        QCOMPARE(planned(selected.value()).objects.join(u' '), "postgres quarterdeck.shop.v2 web");
+        const auto select = [&] {
+            const auto load = [&](const QString &uid) { return saved[uid]; };
+            return followRecords(m_cluster->state, m_contents, requested, load).value();
+        };
+        QCOMPARE(planned(select()).objects.join(u' '), "postgres quarterdeck.shop.v2 web");
+        QCOMPARE(select().notes.filter("not in the trash"), QStringList());
+
+        m_contents.objects.remove("web");
+        QCOMPARE(
+            select().notes.filter("not in the trash"),
+            QStringList("Deployment/web is not in the trash; deploy a/shop again to create it"));
     }
 
     void anUndoNeedsAllOfItsVolumesAndTakesNoOthers()
