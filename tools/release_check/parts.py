@@ -28,7 +28,7 @@ MEMBERS = [
     ("replicated", r"hosts_replicated_(?!faults).*|hosts_patches_replicated"),
     ("faults", r"hosts_(replicated_faults|sites)|fuzz_.*_long|simulation_random_long|operations_\w+_mutants"),
     ("packages", r"hosts_(portable_.*|bundles|newer|tutorial.*)|packaging_install"
-                 r"|operations_simulation_(seeds|sequences)_[1-9]\d*"),
+                 r"|operations_simulation_(seeds|sequences|applications)_[1-9]\d*"),
     ("emulated", r"hosts_(apparmor|patches_kernel|tour_emulated)|conformance_(update_image|update_minimal|cgroup_v2)"),
     ("arm64", r"hosts_arm64"),
     ("debian13", r"hosts_(debian13|tour)|conformance_clone"),
