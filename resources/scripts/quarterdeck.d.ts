@@ -1074,6 +1074,8 @@ interface AppService extends Pick<AppSummary, "state" | "stateCause" | "since" |
     stopped: boolean;
     /** Why it can have only one replica, or "". */
     scaleLimit: string;
+    /** Whether it looks like a database server, for `app dump` and `app load`. */
+    isDatabase: boolean;
     pods: {name: string, node: string, status: string, ready: boolean, restarts: number, containers: string[]}[];
 }
 
