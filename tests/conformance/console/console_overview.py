@@ -6,6 +6,7 @@ With QD_OVERVIEW_PICTURES=DIRECTORY, it saves those screens.
 import os
 import re
 import shutil
+import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -114,6 +115,7 @@ class Situations(SampleCluster):
             "await Recording, not live", "go overview", "click #timeSlider", "key Home", alive,
             "await Cluster health: Healthy", "picture start", "key End", dead, "picture screen")
         before = console.await_text("before")
+        time.sleep(5)  # kInitialSnapshotMs: a recording may start anywhere in its first five seconds
         self.addCleanup(self.cluster.start_node, 3)
         self.cluster.crash(3)
 
