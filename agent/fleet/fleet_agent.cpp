@@ -505,6 +505,7 @@ void FleetAgent::startAnswered(const AgentTask &task, const Result<void> &result
 {
     const QString &unit = task.unit;
     m_starting.clear();
+    const bool isEnded = std::exchange(m_endsStarting, false);
     const auto found = m_found.find(unit);
     if (found == m_found.end() || (!result && result.error().code == code::unreachable))
         return;
@@ -524,6 +525,8 @@ void FleetAgent::startAnswered(const AgentTask &task, const Result<void> &result
     sampleSoon(unit);
     if (m_lost) // while the engine was being asked
         stopAll();
+    else if (isEnded)
+        endRun(unit);
 }
 
 void FleetAgent::stopUnit(const QString &unit, UnitBackend::Done done)
@@ -626,6 +629,7 @@ void FleetAgent::endRun(const QString &unit)
 {
     if (!m_found.contains(unit) || m_found[unit].unloading)
         return;
+    m_endsStarting |= unit == m_starting;
     const QPointer<FleetAgent> self(this);
     stopUnit(unit, [self](const Result<void> &) {
         if (self)

@@ -164,6 +164,7 @@ private:
     bool m_leaving = false; ///< hands over, and takes nothing any more
     bool m_ending = false;
     QString m_starting; ///< the unit that the engine is asked to start, until it has answered
+    bool m_endsStarting = false; ///< its run was ended meanwhile, perhaps ahead of the start
     qint64 m_sampleNumber = 0;
     bool m_adopted = false;
     bool m_adopting = false;

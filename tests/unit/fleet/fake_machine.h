@@ -16,8 +16,10 @@ struct FakeMachine {
         BackendState state;
     };
     QMap<QString, OnDisk> units;
-    QStringList done;          ///< "start hello.service" ...
-    bool queuesStarts = false; ///< a start waits for finishStarts()
+    QStringList done;            ///< "start hello.service" ...
+    bool queuesStarts = false;   ///< a start waits for finishStarts()
+    bool holdsNextStart = false; ///< it starts nothing, and the test answers it through `heldStart`
+    fleet::UnitBackend::Done heldStart;
     bool stopsSlowly = false;  ///< a stop ends with finishStops()
     QStringList refusesToLoad; ///< names
     QStringList startsNothing; ///< names: no run, no word of the job's end, an unmet assertion
@@ -120,6 +122,10 @@ public:
     }
     void start(const QString &unit, Done done) override
     {
+        if (std::exchange(m_machine.holdsNextStart, false)) {
+            m_machine.heldStart = std::move(done);
+            return;
+        }
         answer("start", unit, std::move(done), [this, unit]() -> Result<void> {
             if (!m_machine.units.contains(unit))
                 return fail(code::notFound, QStringLiteral("Unit %1 not found.").arg(unit));

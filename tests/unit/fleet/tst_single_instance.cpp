@@ -297,6 +297,20 @@ private Q_SLOTS:
         QCOMPARE(cluster.mostCopies, 1);
     }
 
+    void aStartThatTheEndOfItsLeaseOvertakesIsRepeated()
+    {
+        Cluster cluster(1);
+        FakeMachine &machine = cluster[1].machine;
+        machine.holdsNextStart = true;
+        cluster.begin();
+        QTRY_VERIFY(machine.heldStart);
+        cluster.clock.advanceMs(LeaseTerms{kTtl}.part(65));
+        QTRY_VERIFY(machine.done.contains(QStringLiteral("stop db.service")));
+        QTRY_VERIFY(cluster[1].leases.value(kDb).stopMs > cluster.clock.monotonicMs());
+        machine.heldStart({}); // the guard has cancelled its job
+        QVERIFY(cluster.passUntil(1));
+    }
+
     void whereItMovesInOrderTheNextWaitsForItsEnd()
     {
         Cluster cluster(2);
