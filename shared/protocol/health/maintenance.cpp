@@ -23,7 +23,8 @@ bool coversNode(const PlannedWork &work, const HealthProblem &problem)
     if (!work.stopsAgent)
         return false;
     if (problem.rule == u"rollout.blocked") // a drain waits for the node's return
-        return problem.object == work.node && problem.cause.contains(u"is unavailable");
+        return (problem.object == work.node && problem.cause.contains(u"is unavailable")) ||
+               (problem.cause.contains(u"the copy to ") && mentions(problem.cause, work.subject));
     if (problem.rule == u"ingress.down" && work.kind == Kind::Upgrade) // it outlives the agent
         return false;
     if (isNodeDown(problem))

@@ -180,7 +180,7 @@ class PlannedPairs final : public Workflow {
             yields = *co_await isInTheWay(own);
         }
         const int downMs = kind == WorkKind::Upgrade ? 2'000 : between(5'000, 25'000);
-        ++m_plannedFaults;
+        m_plannedFaults += machine.agent->process.isAlive; // or else inject() does nothing
         world().inject(
             kind == WorkKind::Upgrade ? Fault::Crash : Fault::PowerCut, machine.index, downMs);
         co_await sleepFor(std::chrono::milliseconds(downMs + 5'000));
