@@ -35,7 +35,8 @@ def first_hour(uses_acme: bool) -> dict[str, list[str]]:
             "click button Test and back up", "await The backup is complete"],
         "Set up alerts": [
             "click button Set up alerts", "await Send alerts to", f"type {TOPIC}", "picture receiver",
-            "click button Test and save", "await The receiver accepted", "gone Next step"]}
+            "click button Test and save", "await The receiver accepted",
+            "await Security fixes are not installed automatically"]}
 
 
 class ServerCase(Case):
