@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/host/trash/item_files.h"
 #include "agent/kube/kinds/volume_place.h"
+#include "agent/operations/trash/engine/applications.h"
 #include "agent/operations/trash/engine/restore_plan.h"
 #include "shared/os/files.h"
+#include "shared/protocol/deployment/plan.h"
+#include "shared/protocol/deployment/target.h"
 #include "tests/unit/kube/scheduling/scheduled_cluster.h"
 
 #include <QDir>
