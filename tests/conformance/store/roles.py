@@ -68,6 +68,9 @@ class Roles(Case):
         agents = wired_members(5, self.addCleanup)
         for agent in agents:
             agent.start_as_etcd(*agent.flags)
+        # A member that starts late votes only after three others have confirmed that it has not run before.
+        for agent in agents:
+            agent.await_health()
         old, = wait_for(lambda: leaders(agents), 20, "a leader")
         self.assertTrue(wait_for(lambda: put(old.endpoint(), "/before", "1"), 10, "a write"))
         term = figures(old)[1]
