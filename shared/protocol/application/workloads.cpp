@@ -72,6 +72,29 @@ QJsonArray withEntries(const Objects &entries, const QList<definition::Override>
     return edited;
 }
 
+/// `patch` with the fields that stop or start the workload, unless there is nothing to do.
+QJsonObject withRunningFields(QJsonObject patch, const QJsonObject &workload, bool runs)
+{
+    const QString kind = stringAt(workload, "kind");
+    const qint64 replicas = integerAt(workload, "spec.replicas", 1);
+    const bool isIdle = replicas == 0 || boolAt(workload, "spec.suspend") ||
+                        isConditionTrue(workload, "Complete") ||
+                        isConditionTrue(workload, "Failed");
+    if (runs != isStopped(workload) || (!runs && isIdle))
+        return patch;
+    const QJsonValue mark = runs ? QJsonValue() : QString::number(replicas);
+    setEntry(patch, "metadata.annotations", kStopped, mark);
+    if (kind == u"DaemonSet")
+        setEntry(patch, "spec.template.spec.nodeSelector", kStopped, mark);
+    else if (kind.endsWith(u"Job"))
+        setAt(patch, "spec.suspend", !runs);
+    else
+        setAt(
+            patch, "spec.replicas",
+            runs ? std::max(annotationOf(workload, kStopped).toInt(), 1) : 0);
+    return patch;
+}
+
 } // namespace
 
 qsizetype indexOfWorkload(const Objects &objects, const QString &service)
@@ -136,36 +159,12 @@ bool isStopped(const QJsonObject &workload)
 
 QJsonObject runningPatch(const QJsonObject &workload, bool runs)
 {
-    const QString kind = stringAt(workload, "kind");
-    const qint64 replicas = integerAt(workload, "spec.replicas", 1);
-    const bool isIdle = replicas == 0 || boolAt(workload, "spec.suspend") ||
-                        isConditionTrue(workload, "Complete") ||
-                        isConditionTrue(workload, "Failed");
-    if (runs != isStopped(workload) || (!runs && isIdle))
-        return {};
-    const QJsonValue mark = runs ? QJsonValue() : QString::number(replicas);
-    QJsonObject patch;
-    setEntry(patch, "metadata.annotations", kStopped, mark);
-    if (kind == u"DaemonSet")
-        setEntry(patch, "spec.template.spec.nodeSelector", kStopped, mark);
-    else if (kind.endsWith(u"Job"))
-        setAt(patch, "spec.suspend", !runs);
-    else
-        setAt(
-            patch, "spec.replicas",
-            runs ? std::max(annotationOf(workload, kStopped).toInt(), 1) : 0);
-    return patch;
+    return withRunningFields({}, workload, runs);
 }
 
 QJsonObject asStopped(QJsonObject manifest)
 {
-    const QJsonObject patch = runningPatch(manifest, false);
-    for (const char *path : {"metadata.annotations", "spec"}) {
-        const QJsonObject part = objectAt(patch, path);
-        for (const QString &key : part.keys())
-            setEntry(manifest, path, key, part[key]);
-    }
-    return manifest;
+    return withRunningFields(manifest, manifest, false);
 }
 
 bool hasEnded(const QJsonObject &workload)

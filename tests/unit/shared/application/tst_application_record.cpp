@@ -254,6 +254,21 @@ private Q_SLOTS:
             "patch web, patch db, drain db, patch db");
     }
 
+    void aStoppedWorkloadKeepsItsPod()
+    {
+        for (const char *kind : {"Deployment", "StatefulSet", "DaemonSet", "Job"}) {
+            QJsonObject running = workload("db", "data");
+            running["kind"] = kind;
+            const QJsonObject stopped = applications::asStopped(running);
+            QVERIFY2(applications::isStopped(stopped), kind);
+            QCOMPARE(
+                applications::mainContainerOf(stopped), applications::mainContainerOf(running));
+            QCOMPARE(
+                kube::objectsAt(stopped, "spec.template.spec.volumes"),
+                kube::objectsAt(running, "spec.template.spec.volumes"));
+        }
+    }
+
     void aSuccessorWaitsForItsPredecessorInBothDirections()
     {
         const QJsonObject old = workload("db", "data");
