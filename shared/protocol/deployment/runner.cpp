@@ -26,6 +26,15 @@ QString uidOf(const QJsonObject &object)
     return stringAt(object, "metadata.uid");
 }
 
+/// Kubernetes' API has no reason of its own for this, so a client has only the message.
+bool isStoreFull(const Error &error)
+{
+    const QString text = error.text();
+    return kube::httpCodeOf(error) == 500 &&
+           (text.contains(u"disk full: ") || text.contains(u"store full: ") ||
+            text.contains(u"database space exceeded"));
+}
+
 QString withoutSecrets(QString text, const Plan &plan)
 {
     for (const Change &change : plan.changes) {
@@ -283,8 +292,10 @@ struct Attempt {
     Task<bool> patch(QJsonObject object, bool isOptional = false) const
     {
         const auto written = co_await target.write(Target::Merge, object);
-        // An optional patch may be refused, but a timeout or a change of leader must not skip it.
-        if (!written && (!isOptional || isTransient(written.error())))
+        // An optional patch may be refused, also by a full store, where a removal must go on.
+        // A timeout or a change of leader must not skip it.
+        if (!written &&
+            (!isOptional || (isTransient(written.error()) && !isStoreFull(written.error()))))
             co_return fail(written.error());
         co_return true;
     }
