@@ -21,6 +21,13 @@ bool printsReplicatedState(const Applet &applet)
     return !exceptions.contains(applet.words.value(0)) && !exceptions.contains(applet.name());
 }
 
+/// A removed voter has no quorum until it exits, so these commands warn only at their start.
+bool removesVoters(const Applet &applet)
+{
+    static const QStringList commands{"node demote", "node remove", "node reset"};
+    return commands.contains(applet.name());
+}
+
 void decorateOutput(Output &out, const Staleness &staleness)
 {
     Output::JsonFilter mark;
@@ -68,10 +75,9 @@ void runWithStaleness(Invocation &run)
             const auto decorate = [&run, watch] { decorateOutput(run.out(), watch->staleness()); };
             QObject::connect(watch, &QuorumWatch::changed, &run, decorate);
             decorate();
-            // A reset of all nodes ends the quorum on purpose, so it warns only at its start.
             QObject start;
             warnAboutQuorum(
-                run.client(), run.applet().name() == u"node reset" ? start : run,
+                run.client(), removesVoters(run.applet()) ? start : run,
                 [&run](const QString &text) { run.out().error(text); });
         }
         run.applet().run(run);

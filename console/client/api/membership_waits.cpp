@@ -86,34 +86,47 @@ Task<> repeatCheck(Client &client, Node node, MembershipCheck check, QString goa
     }
 }
 
-QFuture<Result<void>>
-awaitCheck(Client &client, const Node &node, const MembershipCheck &check, const char *goal)
+using Promise = std::shared_ptr<QPromise<Result<void>>>;
+
+/// The first result counts.
+void settle(const Promise &promise, const Result<void> &result)
 {
-    const auto promise = std::make_shared<QPromise<Result<void>>>();
+    if (promise->future().isFinished())
+        return;
+    promise->addResult(result);
+    promise->finish();
+}
+
+Promise startCheck(Client &client, const Node &node, const MembershipCheck &check, const char *goal)
+{
+    auto promise = std::make_shared<QPromise<Result<void>>>();
     promise->start();
     repeatCheck(client, node, check, QLatin1String(goal))
-        .spawn(&client, [promise](const Result<void> &result) {
-            promise->addResult(result);
-            promise->finish();
-        });
-    return promise->future();
+        .spawn(&client, std::bind_front(settle, promise));
+    return promise;
 }
 
 } // namespace
 
 QFuture<Result<void>> awaitVoter(Client &client, const Node &node)
 {
-    return awaitCheck(client, node, checkVoter, "vote");
+    return startCheck(client, node, checkVoter, "vote")->future();
 }
 
 QFuture<Result<void>> awaitWorker(Client &client, const Node &node, qint64 started)
 {
-    return awaitCheck(client, node, std::bind_front(checkWorker, started), "restart as a worker");
+    return startCheck(client, node, std::bind_front(checkWorker, started), "restart as a worker")
+        ->future();
 }
 
 QFuture<Result<void>> awaitDisconnection(Client &client, const Node &node)
 {
-    return awaitCheck(client, node, checkDisconnected, "exit");
+    const Promise promise = startCheck(client, node, checkDisconnected, "exit");
+    // Before the client reconnects: the removal may have revoked its certificate.
+    QObject::connect(
+        &client, &Client::stateChanged, &client, [promise] { settle(promise, {}); },
+        Qt::SingleShotConnection);
+    return promise->future();
 }
 
 } // namespace qd::session

@@ -124,7 +124,8 @@ class Departures(Case):
         agent.stop(keep=True)
         subprocess.run([RESET], check=True)
         agent.start("--containers", "off").await_health()
-        self.assertEqual(qdctl(ROOT_CONFIG, "node", "remove", "node-2").returncode, 0)
+        removed = qdctl(ROOT_CONFIG, "node", "remove", "node-2")  # it outlasts its own node and certificate
+        self.assertEqual((removed.returncode, removed.stderr), (0, ""))
         agent.await_end()
 
         subprocess.run([RESET], check=True)  # as `install --remove` and `apt remove` do
