@@ -162,7 +162,7 @@ QJsonObject runningPatch(const QJsonObject &workload, bool runs)
     return withRunningFields({}, workload, runs);
 }
 
-QJsonObject asStopped(QJsonObject manifest)
+QJsonObject asStopped(const QJsonObject &manifest)
 {
     return withRunningFields(manifest, manifest, false);
 }

@@ -25,7 +25,7 @@ bool isStopped(const QJsonObject &workload);
 /// The merge patch that stops or starts it; empty if there is nothing to do.
 QJsonObject runningPatch(const QJsonObject &workload, bool runs);
 /// A Deployment or Job that is created stopped.
-QJsonObject asStopped(QJsonObject manifest);
+QJsonObject asStopped(const QJsonObject &manifest);
 /// Whether a stored workload has run to its end, and so does not start again by itself.
 bool hasEnded(const QJsonObject &workload);
 /// Changes the template of a workload, or of a patch, so that its pods are replaced.
