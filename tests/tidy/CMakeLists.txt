@@ -8,6 +8,8 @@ qd_python_test(tidy_systems SCRIPT systems.py LABEL tidy)
 qd_python_test(tidy_former_labels SCRIPT former_labels.py LABEL tidy)
 qd_python_test(tidy_unity_groups SCRIPT test_unity_groups.py LABEL tidy)
 qd_python_test(tidy_unwinding SCRIPT unwinding.py LABEL tidy)
+qd_python_test(tidy_mutants SCRIPT ../simulation/operations/mutants.py LABEL tidy
+    ARGS --check ${CMAKE_SOURCE_DIR}/tests/simulation/operations/rules.txt)
 qd_python_test(format SCRIPT format.py LABEL tidy)
 qd_python_test(qmllint SCRIPT qmllint.py LABEL tidy)
 qd_python_test(translations SCRIPT ../../tools/translations.py LABEL tidy ARGS --check)

@@ -210,7 +210,7 @@ class Runs(Case):
         for name, runs in (("README.md", ""), ("guide.md", "build b"), (f"{TESTS}/a.py", "build a"),
                            (f"{TESTS}/helper.py", "build a b"), ("main.cpp", "build a b"), ("tests/unit/x.cpp", ""),
                            ("tests/support/x.cpp", "build a b"), ("tests/bench/known_misses.json", ""),
-                           ("tests/features/feature-ids.tsv", "")):
+                           ("tests/features/feature-ids.tsv", ""), ("tests/simulation/operations/rules.txt", "")):
             path = self.source / name
             self.commit({name: (path.read_text() if path.exists() else "") + "\n"})  # with the ledger
             self.check(0, runs)

@@ -14,7 +14,7 @@ from pathlib import PurePosixPath
 PAGES = re.compile(r"docs/.*|tests/features/.*|(?!resources/).*\.md")
 # These affect only the suites that they register, and those that import or name them, directly or through each other.
 NAMED = re.compile(rf"{PAGES.pattern}|tests/.*\.py|tests/tidy/[a-z-]+\.txt|\.(ci|github)/.*|\.clang-\w+"
-                   r"|tests/bench/\w+\.json|tests/conformance/.*\.cmake"
+                   r"|tests/bench/\w+\.json|tests/simulation/operations/rules\.txt|tests/conformance/.*\.cmake"
                    r"|tests/(hosts|compatibility|packaging|tidy|tools)/CMakeLists\.txt"
                    r"|tools/(release_check/.*|(lint|run_tests|released_builds)\.py)")
 # Only the suites of these directories run the programs that are compiled in them.

@@ -72,6 +72,12 @@ def mutate(edits: list[Edit]) -> dict[str, str]:
     return texts
 
 
+def batches(edits: list[Edit]) -> list[list[Edit]]:
+    """The edits of each build. The switchable ones share one."""
+    shared = [edit for edit in edits if edit.is_switchable()]
+    return ([shared] if shared else []) + [[edit] for edit in edits if not edit.is_switchable()]
+
+
 class Runner:
     def __init__(self, build: Path) -> None:
         self.build = build.resolve()
@@ -154,11 +160,8 @@ class Runner:
         return False
 
     def run(self, edits: list[Edit]) -> bool:
-        """The switchable edits share one build."""
-        batches = [[edit for edit in edits if edit.is_switchable()]]
-        batches += [[edit] for edit in edits if not edit.is_switchable()]
         noticed = 0
-        for batch in filter(None, batches):
+        for batch in batches(edits):
             self.prepare(batch)
             noticed += sum(self.is_noticed(edit) for edit in batch)
         print(f"{noticed} of {len(edits)} mutants noticed")

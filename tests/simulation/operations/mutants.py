@@ -8,6 +8,7 @@
 
 The last two compile only the edited files, and need the tests' programs in QD_BUILD_DIR (default: build/dev).
 With --write, it generates the source of qd-simulate-mutants, in which QD_MUTANT selects one defect.
+With --check, it only requires that each mutant of the file still applies to the sources.
 """
 import argparse
 import os
@@ -17,7 +18,7 @@ import sys
 from pathlib import Path
 from typing import NamedTuple
 
-from mutant_runner import SOURCE, Edit, Runner, mutate, read_edits
+from mutant_runner import SOURCE, Edit, Runner, batches, mutate, read_edits
 
 BUILD = Path(os.environ.get("QD_BUILD_DIR", SOURCE / "build/dev"))
 PLANNER_TESTS = ("tst_arbiter_rules", "tst_device_rules", "tst_move_rules", "tst_volume_replicas", "tst_volume_moves",
@@ -154,6 +155,7 @@ def main() -> bool:
     parser.add_argument("names", nargs="*", metavar="NAME", help="only these mutants")
     parser.add_argument("--write", type=Path, metavar="OUTPUT")
     parser.add_argument("--file", type=Path)
+    parser.add_argument("--check", type=Path, metavar="FILE")
     parser.add_argument("--try", dest="edit", nargs=3, metavar=("FILE", "OLD", "NEW"))
     parser.add_argument("--test", action="append", metavar="COMMAND",
                         help="a program with its arguments (default: the planners' tests and a short simulation)")
@@ -163,6 +165,11 @@ def main() -> bool:
     if options.write:
         write(options.write)
         return True
+    if options.check:
+        edits = read_edits(options.check)
+        for batch in batches(edits):
+            mutate(batch)
+        return bool(edits)
     if options.edit:
         tests = tuple(options.test or (*PLANNER_TESTS, SIMULATION))
         path, old, new = options.edit
