@@ -3,6 +3,7 @@
 of complaint from the engine, and everything that can be acted on has a name."""
 import itertools
 import os
+import re
 import shutil
 import struct
 import subprocess
@@ -14,9 +15,12 @@ from qdtest import DEADLINE_FACTOR, FULL, Case, main, program, proves
 LOOKS = list(itertools.product(("dark", "light"), ("1280x800", "1920x1080")))
 if not FULL:
     LOOKS = LOOKS[:1]
-# Qt prints this when its deferred timer shutdown finds the animation driver already stopped. It depends on event
-# timing inside Qt and reports nothing about the scene. Any other line on stderr fails the test.
-QT_TIMER_WARNING = "QUnifiedTimer::stopAnimationDriver: driver is not running\n"
+# These depend on event timing inside Qt, and report nothing about the scene. Any other line on stderr fails the test.
+QT_TIMING_WARNINGS = re.compile(
+    # The deferred timer shutdown finds the animation driver already stopped.
+    r"^QUnifiedTimer::stopAnimationDriver: driver is not running\n"
+    # A list becomes empty while Qt prepares a row outside its visible part.
+    r"|^DelegateModel::cancel: index out range \d+ 0\n", re.MULTILINE)
 # What each workspace says of itself in each state.
 STATES = {
     "nodes-empty": "No nodes", "nodes-loading": "Loading nodes", "nodes-error": "Cannot load nodes",
@@ -56,7 +60,7 @@ class Pictures(Case):
         cls.results = {}
         for look, run in runs.items():
             out, complaints = run.communicate(timeout=560 * DEADLINE_FACTOR)
-            cls.results[look] = (run.returncode, out, complaints.replace(QT_TIMER_WARNING, ""))
+            cls.results[look] = (run.returncode, out, QT_TIMING_WARNINGS.sub("", complaints))
 
     @classmethod
     def tearDownClass(cls):
