@@ -200,6 +200,8 @@ class FiveVoters(AlertCase):
         self.report("stays", node=other)
         queue.append(("ends", "resolved"))
         self.wait_changes("queue", *queue)
+        self.cluster.ctl("node", "cordon", f"node-{other}")
+        self.wait_changes("node.cordoned", (f"node-{survivor}", "firing"), (f"node-{other}", "firing"))
 
         for node in victims:
             self.cluster.crash(node)
