@@ -396,6 +396,7 @@ bool ExternalStore::isTickDue() const
 
 void ExternalStore::flush()
 {
+    expireRequests(); // after a pause of this process, this can precede the tick
     if (!m_watch || m_batch || (m_queue.empty() && !m_nextLeader && !isTickDue()))
         return;
     m_sentMs = m_clock.monotonicMs();
@@ -426,6 +427,8 @@ void ExternalStore::flush()
 Task<> ExternalStore::send(quint64 sequence, QByteArray entry)
 {
     for (bool mayHaveApplied = false;;) {
+        if (m_batch && m_batch->deadlineMs <= m_clock.monotonicMs())
+            co_return {}; // the next tick ends it
         const auto appended = co_await m_layout.append(m_writer, sequence, entry);
         if (appended || !m_batch)
             co_return {};
@@ -475,8 +478,9 @@ void ExternalStore::askForReads()
 
 void ExternalStore::answerReads()
 {
+    const qint64 now = m_clock.monotonicMs();
     for (Read &read : m_reads) {
-        if (read.revision && *read.revision <= m_revision)
+        if (read.revision && *read.revision <= m_revision && now < read.deadlineMs)
             finish(read.done, getLocal(read.request));
     }
     std::erase_if(m_reads, [](const Read &read) { return !read.done; });

@@ -206,7 +206,9 @@ bool Replica::remembers(Index since) const
 void Replica::route(quint64 id, Pending &pending)
 {
     const NodeId leader = m_raft->leader();
-    if (leader == kNobody)
+    // After a pause of this process, news of a leader can precede the tick that ends the request.
+    // By then, another node may have taken over and undone the work that it belongs to.
+    if (leader == kNobody || m_world.clock.monotonicMs() >= pending.deadlineMs)
         return;
     const bool isV3 = !pending.v3.isEmpty();
     // Here as well as on the leader, which may be too old to say why it refuses.
@@ -406,7 +408,8 @@ void Replica::answerReads()
         const auto now = at++;
         Reading &reading = now->second;
         const bool applied = reading.index <= m_applied || m_options.faults.readBeforeApplied;
-        if (reading.index == 0 || !applied)
+        // As in route(): its caller would act on the state from before a pause.
+        if (reading.index == 0 || !applied || m_world.clock.monotonicMs() >= reading.deadlineMs)
             continue;
         if (reading.done)
             finish(std::move(reading.done), m_world.machine.get(reading.request));

@@ -6,8 +6,9 @@
 namespace qd::opsim {
 namespace {
 
-constexpr int kRequestTries = 10;
 constexpr int kRequestPauseMs = 500;
+/// As in the replica, a request is neither sent nor answered later, even if its process was paused.
+constexpr int kRequestTimeoutMs = 5'000;
 
 /// Writes that are no step of a workflow.
 bool isRoutine(const store::WriteRequest &request)
@@ -25,7 +26,7 @@ SimStore::SimStore(size_t applied)
 }
 
 void SimStore::submit(
-    const std::function<void()> &atLeader, const store::EventHandler &done, int triesLeft)
+    const std::function<void()> &atLeader, const store::EventHandler &done, qint64 deadlineMs)
 {
     if (!m_process.isAlive)
         return;
@@ -34,8 +35,8 @@ void SimStore::submit(
         if (world().log.hears(m_process.node))
             return atLeader();
         after(kRequestPauseMs, m_process, [=, this] {
-            if (triesLeft > 1)
-                submit(atLeader, done, triesLeft - 1);
+            if (nowMs() < deadlineMs)
+                submit(atLeader, done, deadlineMs);
             else
                 done(fail(code::noLeader, "The cluster has no leader"));
         });
@@ -50,20 +51,23 @@ void SimStore::get(const store::GetRequest &request, store::EventHandler done)
         // What the watches have queued comes first.
         after(0, m_process, [done, read = getLocal(request)] { done(read); });
     };
-    const auto readIndex = [this, respond, done] {
+    const qint64 deadlineMs = nowMs() + kRequestTimeoutMs;
+    const auto readIndex = [this, respond, done, deadlineMs] {
         if (!world().log.reaches(m_process.node))
-            return after(kRequestTries * kRequestPauseMs, m_process, [done] {
+            return after(kRequestTimeoutMs, m_process, [done] {
                 done(fail(code::noLeader, "The cluster has no leader"));
             });
         after(
             world().latencyMs(m_process.node), m_process,
-            [this, respond, count = world().log.truth.applied()] {
+            [=, this, count = world().log.truth.applied()] {
                 ignore(applyUpTo(count));
+                if (nowMs() >= deadlineMs)
+                    return done(fail(code::deadline, "The read was not confirmed in time"));
                 respond();
             });
     };
     if (request.quorum)
-        submit(readIndex, done, kRequestTries);
+        submit(readIndex, done, deadlineMs);
     else
         respond();
 }
@@ -86,10 +90,10 @@ void SimStore::write(const store::WriteRequest &request, store::EventHandler don
         if (isLossy && oneIn(8))
             outcome = fail(unknown);
         if (!isAnswered)
-            return after(kRequestTries * kRequestPauseMs, m_process, [=] { done(fail(unknown)); });
+            return after(kRequestTimeoutMs, m_process, [=] { done(fail(unknown)); });
         after(world().latencyMs(m_process.node), m_process, [done, outcome] { done(outcome); });
     };
-    submit(commit, done, kRequestTries);
+    submit(commit, done, nowMs() + kRequestTimeoutMs);
 }
 
 bool SimStore::isLeader() const

@@ -48,8 +48,8 @@ private:
     /// The outcome of the last entry.
     Result<store::Event> applyUpTo(size_t count);
     void replicate();
-    void
-    submit(const std::function<void()> &atLeader, const store::EventHandler &done, int triesLeft);
+    void submit(
+        const std::function<void()> &atLeader, const store::EventHandler &done, qint64 deadlineMs);
 
     Process &m_process = currentProcess();
     size_t m_applied = 0;

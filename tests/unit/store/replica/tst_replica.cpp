@@ -117,6 +117,49 @@ private Q_SLOTS:
         QCOMPARE((*answer.at)->error().code, code::noLeader);
     }
 
+    void aPausedLeaderDoesNotSendAnExpiredWriteToItsSuccessor()
+    {
+        Cluster cluster(3);
+        QVERIFY(cluster.elected());
+        cluster.turn();
+        Member &paused = *cluster.leader();
+        Answer answer;
+        paused.replica->write(put(kKey, "old"), 5'000, answer.handler());
+        paused.up = false;
+        const qint64 resumeMs = cluster.clock.nowMs + 40'000;
+        QVERIFY(cluster.turnUntil([&] { return cluster.clock.nowMs >= resumeMs; }, 400));
+        Member &successor = *cluster.leader();
+
+        // It hears of the new leader before its own next tick.
+        paused.up = true;
+        successor.replica->write(put(kKey, "new"), 5'000, [](auto &&) {});
+        for (int i = 0; i < 10; ++i) {
+            successor.replica->tick();
+            cluster.settle();
+        }
+        QCOMPARE(paused.replica->leader(), successor.id);
+        QVERIFY(cluster.turnUntil([&] { return answer.came(); }, 5));
+        QVERIFY(!answer.ok());
+        QCOMPARE((*answer.at)->error().code, code::unknownOutcome);
+        QCOMPARE(valueAt(successor, kKey), QByteArray("new"));
+        QCOMPARE(successor.machine.applied, 1);
+    }
+
+    void aReadIsNotAnsweredAfterItsDeadline()
+    {
+        Cluster cluster(3);
+        QVERIFY(cluster.elected());
+        cluster.leader()->replica->write(put(kKey, "old"), 5'000, [](auto &&) {});
+        cluster.turn();
+        Answer answer;
+        cluster.follower()->replica->read({.key = kKey}, 5'000, answer.handler());
+        cluster.clock.nowMs += 40'000; // the leader's response precedes the next tick
+        cluster.settle();
+        QVERIFY(cluster.turnUntil([&] { return answer.came(); }, 5));
+        QVERIFY(!answer.ok());
+        QCOMPARE((*answer.at)->error().code, code::deadline);
+    }
+
     void aClusterOfOneAnswersOnlyWhatIsOnDisk()
     {
         QD_PROVES("R-35");
