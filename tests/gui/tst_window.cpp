@@ -161,6 +161,7 @@ private Q_SLOTS:
         QVERIFY(!desk.isShown("nodeDrain"));
         desk.click("nodeUncordon");
         QVERIFY(desk.says(QStringLiteral("Uncordoned node-2")));
+        QTRY_VERIFY(desk.isShown("nodeDrain")); // the menu closes when its items change
         desk.click("moreActions");
         QTRY_VERIFY(desk.isShown("nodeCordon"));
         desk.press(Qt::Key_Escape);
