@@ -74,6 +74,9 @@ QByteArray placeRule(
         const bool isNamed = !precedes.isEmpty() && QByteArray(' ' + rule).contains(precedes);
         if (insertAt == 0 && (isNamed || isDefaultRefusal(table, rule)))
             insertAt = position;
+        // A position is outdated if Docker adds its rules between the listing and the insertion.
+        if (insertAt == 0 && rule == "-j DOCKER-USER" && !copies.isEmpty())
+            isMisplaced = true;
     }
     const bool isMissing = isWanted && (isMisplaced || !copies.removeOne(own));
     QByteArray script;

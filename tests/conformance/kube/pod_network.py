@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A voter and a worker with their own address ranges, under host firewalls, with real pods and packets."""
 import os
+import re
 import socket
 import ssl
 import time
@@ -134,6 +135,11 @@ class PodNetwork(KubeCase):
         node.sh(DOCKER_28.format(stand_in.address))
         for client in self.pods.values():
             self.reaches(client, stand_in.address, 8080, "docker")
+        # As if Docker had added its rules between the agent's listing and its insertion.
+        node.sh("printf '%s\\n' '*filter' '-D FORWARD -j FLANNEL-DOCKER' '-I FORWARD -j FLANNEL-DOCKER' COMMIT"
+                " | iptables-restore --noflush")
+        wait_for(lambda: re.findall(r"-j (\S+)", node.sh("iptables -S FORWARD"))[:3]
+                 == ["DOCKER-USER", "FLANNEL-DOCKER", "DOCKER-FORWARD"], 20, "the user's rules come first again")
         node.sh("iptables -D FORWARD -j DOCKER-FORWARD; iptables -I FORWARD 2 -j DOCKER-FORWARD")  # a restart
         self.reaches(self.pods[1], stand_in.address, 8080, "docker")
         node.sh(f"iptables -A DOCKER-USER -d {stand_in.address} -p tcp -j REJECT --reject-with tcp-reset")

@@ -372,6 +372,12 @@ void TestOverlayEngine::exemptionPrecedesTheRulesOfDocker28()
     QCOMPARE(chainChanges(head + own + docker, chain), "");
     QCOMPARE(chainChanges(head + docker, chain), "*filter\n" + insert);
     QCOMPARE(chainChanges(head + docker + own, chain), "*filter\n-D FORWARD -j X\n" + insert);
+
+    const QByteArray user = "-A FORWARD -j DOCKER-USER\n";
+    const QByteArray tooEarly = QByteArray(head).replace(user, own + user);
+    QCOMPARE(chainChanges(tooEarly + docker, chain), "*filter\n-D FORWARD -j X\n" + insert);
+    // It cannot both follow the one and precede the other, so it stays.
+    QCOMPARE(chainChanges(QByteArray(head).replace(user, own + docker + user), chain), "");
 }
 
 void TestOverlayEngine::clusterRanges()
