@@ -77,7 +77,8 @@ Task<> downloadAll(Job job, OpenTarget *open, NewData data)
             QD_CO_TRY(requireLost(job, *part.volume));
         // Its pods' other volumes have moved too, away from the new copy.
         const kube::ObjectPtr now = job.objects().find(part.volume->key);
-        if (now && machineOf(*now) != machineOf(*part.volume))
+        if (now && machineOf(*now) != machineOf(*part.volume) &&
+            machineOf(*now) != part.copy.machineId)
             co_return fail(code::conflict, claimNameOf(*now) + " has moved in the meantime");
     }
     co_return {};

@@ -21,6 +21,8 @@ foreach(seed 474 1731 20352 20877 20991 25037 25156 25646 25919 27673 40014 4221
     qd_add_test(NAME operations_simulation_applications_seed_${seed} COMMAND qd-simulate-operations --workflows applications
         --first ${seed} --seeds 1 ${options})
 endforeach()
+# A restore takes one of a pod's volumes to another node.
+qd_add_test(NAME operations_simulation_seed_553 COMMAND qd-simulate-operations --first 553 --seeds 1 ${options})
 # 49 seeds have every ordered pair of operations.
 qd_add_test(NAME operations_simulation_planned COMMAND qd-simulate-operations --workflows planned --seeds 49 --no-faults ${options})
 qd_add_test(NAME operations_simulation_planned_faults COMMAND qd-simulate-operations --workflows planned --seeds 490

@@ -155,6 +155,40 @@ private:
         advance(Replacement::Converting);
     }
 
+    bool isPinned(const ObjectPtr &volume) const
+    {
+        const ObjectPtr claim = m_state.find(kinds::claimKeyOf(*volume));
+        return claim && annotationOf(claim->json, "quarterdeck/pinned") == u"true";
+    }
+
+    /// A pod cannot start while its volumes are on different nodes. So if this one has changed its
+    /// node, the others are asked to follow. One on a lost node needs a restore of its own.
+    void gatherSiblings(const Object &volume)
+    {
+        const auto own = kinds::VolumePlace::of(volume.json);
+        const auto displaced = std::ranges::find(own.old, m_input.id, &kinds::OldCopy::replacement);
+        if (displaced == own.old.end() || displaced->copy.node == own.current.node)
+            return;
+        const Objects siblings = kinds::siblingsOf(m_state, volume);
+        const bool mayMove = std::ranges::none_of(
+            siblings, [this](const ObjectPtr &each) { return isPinned(each); });
+        for (const ObjectPtr &sibling : siblings) {
+            auto place = kinds::VolumePlace::of(sibling->json);
+            if (place.isNewerFormat ||
+                std::ranges::count(m_record.parts, sibling->key.name, &ReplacedVolume::name) > 0 ||
+                std::ranges::count(m_plan.writes, sibling, &PlaceWrite::volume) > 0)
+                continue;
+            const std::optional<QString> before = place.request;
+            if (place.request == displaced->copy.node) // as after an earlier restore
+                place.request.reset();
+            if (mayMove && !place.request && place.current.node != own.current.node &&
+                isAvailable(m_state, place.current.node, place.current.machineId))
+                place.request = own.current.node;
+            if (place.request != before)
+                m_plan.writes.append({sibling, place});
+        }
+    }
+
     void awaitConversions()
     {
         bool isDue = false;
@@ -164,6 +198,7 @@ private:
             if (!volume)
                 continue;
             m_plan.withStalePods.push_back(volume);
+            gatherSiblings(*volume);
             const auto place = kinds::VolumePlace::of(volume->json);
             // One that cannot be converted runs on one copy, and health says why.
             if (place.isBlocked ||

@@ -115,6 +115,63 @@ private Q_SLOTS:
         QVERIFY(cluster.step().switches.isEmpty());
     }
 
+    void theOtherVolumesOfItsPodFollow_data()
+    {
+        QTest::addColumn<QString>("obstacle");
+        for (const char *obstacle : {"none", "pinned", "lost", "requested"})
+            QTest::newRow(obstacle) << QString(obstacle);
+    }
+    void theOtherVolumesOfItsPodFollow()
+    {
+        QFETCH(QString, obstacle);
+        Restoring cluster;
+        cluster.record.parts.removeLast();
+        cluster.runUntil(Replacement::Converting);
+        cluster.addUser("successor");
+        std::optional<QString> expected;
+        if (obstacle == u"none") {
+            expected = "b";
+        } else if (obstacle == u"pinned") {
+            cluster.set(
+                {kinds::kClaim, "default", "wal"}, "metadata.annotations",
+                QJsonObject{{"quarterdeck/pinned", "true"}});
+        } else if (obstacle == u"lost") {
+            cluster.remove({Kind::Node, {}, "a"});
+        } else {
+            expected = "c";
+            cluster.editPlace("wal", [](VolumePlace &place) { place.request = "c"; });
+        }
+        cluster.step();
+        QCOMPARE(cluster.record.stage, Replacement::Done);
+        QCOMPARE(cluster.place("data").current.node, "b");
+        QCOMPARE(cluster.place("wal").request, expected);
+    }
+
+    void aSecondRestoreReplacesTheRequestOfTheFirst_data()
+    {
+        QTest::addColumn<QString>("node");
+        QTest::addColumn<QString>("request");
+        QTest::newRow("back") << "a"
+                              << "none";
+        QTest::newRow("in place") << "b"
+                                  << "b";
+        QTest::newRow("onward") << "c"
+                                << "c";
+    }
+    void aSecondRestoreReplacesTheRequestOfTheFirst()
+    {
+        QFETCH(QString, node);
+        Restoring cluster;
+        cluster.editPlace("data", [](VolumePlace &place) { place.current = {"b", "b", "first"}; });
+        cluster.editPlace("wal", [](VolumePlace &place) { place.request = "b"; });
+        cluster.record.parts = {{"data", cluster.volume("data")->uid, node, node, "new", "{}"}};
+        cluster.runUntil(Replacement::Converting);
+        cluster.addUser("successor");
+        cluster.step();
+        QCOMPARE(cluster.place("data").current.id, "new");
+        QTEST(cluster.place("wal").request.value_or("none"), "request");
+    }
+
     void anotherHolderGoesFirst()
     {
         Restoring cluster;
