@@ -270,10 +270,14 @@ class Rkt(RktCase):
                                   rf"default:ip4={row['address']}\n\s+side\s")
 
         self.refuses("specify app using", "enter", uuid, "ls")
-        inside = self.rkt("enter", "--app=side", uuid[:8], "sh", "-c",
-                          """wget -qO- 127.0.0.1; cat /proc/*/comm | grep -x httpd
-            grep -E '^(CapEff|Seccomp):' /proc/self/status; ls /www /proc/1/root/ || exit 3""", status=3).stdout
-        self.assertEqual(inside, f"rkt-{uuid}\nhttpd\nCapEff:\t00000000a80425fb\nSeccomp:\t2\n")
+
+        def in_side(script, status=0):
+            return self.rkt("enter", "--app=side", uuid[:8], "sh", "-c", script, status=status).stdout
+        self.assertEqual(in_side("wget -qO- 127.0.0.1"), f"rkt-{uuid}\n")
+        # httpd forks for each request, and the child can outlive its answer.
+        wait_for(lambda: in_side("cat /proc/*/comm; true").split().count("httpd") == 1, 30, "the other app's one httpd")
+        self.assertEqual(in_side("grep -E '^(CapEff|Seccomp):' /proc/self/status; ls /www /proc/1/root/ || exit 3", 3),
+                         "CapEff:\t00000000a80425fb\nSeccomp:\t2\n")
         self.assertEqual(self.cluster.ctl("container", "exec", row["name"], "hostname").stdout, f"rkt-{uuid}\n")
         self.refuses("is currently running", "rm", uuid)
 
