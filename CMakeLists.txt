@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(Quarterdeck VERSION 0.5.0 LANGUAGES CXX
+project(Quarterdeck VERSION 0.6.0 LANGUAGES CXX
         DESCRIPTION "Runs and operates a CoreOS-style cluster")
 
 include(CMakeDependentOption)

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include <QString>
+#include <QVersionNumber>
+
+/// A release is the first two numbers of the programs' version, such as 0.5.
+namespace qd {
+
+/// The oldest release whose agents and clients this one works with, for the time of a rolling
+/// upgrade. Stored data of every release opens.
+inline const QVersionNumber kOldestRelease{0, 5};
+
+/// Null, and so older than any release, if `version` does not start with a number.
+inline QVersionNumber releaseOf(const QString &version)
+{
+    const QVersionNumber number = QVersionNumber::fromString(version);
+    return number.isNull() ? number : QVersionNumber(number.majorVersion(), number.minorVersion());
+}
+
+inline QVersionNumber thisRelease()
+{
+    return releaseOf(QStringLiteral(QD_VERSION));
+}
+
+} // namespace qd
