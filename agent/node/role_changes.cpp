@@ -7,6 +7,7 @@
 #include "agent/store/raft/membership.h"
 #include "shared/base/host_port.h"
 #include "shared/base/log.h"
+#include "shared/base/release.h"
 
 namespace qd::node {
 namespace {
@@ -48,8 +49,6 @@ Task<> RoleChanges::callNode(QString nodeId, QString method, QCborMap params)
     if (answer)
         co_return {};
     Error error = answer.error();
-    if (error.code == code::notFound)
-        co_return fail(code::unsupported, QStringLiteral("Its agent is too old to be a worker."));
     if (error.code == code::unreachable) // the caller's own connection is fine
         error.code = code::nodeUnreachable;
     co_return fail(error.during(QStringLiteral("Cannot change the node's role")));
@@ -116,7 +115,7 @@ Task<> RoleChanges::becomeWorker()
     // An earlier role change may have left a record with another key.
     QD_CO_TRY(co_await m_control.membership().erase(m_config.machineId));
     QD_CO_TRY_ASSIGN(request, makeWorkerRequest(m_config));
-    auto reply = co_await m_workers.enroll(*request);
+    auto reply = co_await m_workers.enroll(*request, thisRelease());
     QD_CO_TRY(reply);
     reply->voters.removeIf(
         [this](const api::Voter &voter) { return voter.machineId == m_config.machineId; });

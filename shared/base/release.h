@@ -23,4 +23,12 @@ inline QVersionNumber thisRelease()
     return releaseOf(QStringLiteral(QD_VERSION));
 }
 
+/// What to do with a cluster that has a node before kOldestRelease.
+inline QString adviceForOldRelease()
+{
+    return QStringLiteral("Upgrade every node to %1 first, with the qdctl or console of %1. Or "
+                          "stop all nodes and upgrade them together, or restore a backup on %2.")
+        .arg(kOldestRelease.toString(), thisRelease().toString());
+}
+
 } // namespace qd

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/cluster/access/gatekeeper.h"
 
+#include "agent/cluster/control/admission.h"
 #include "shared/base/log.h"
 #include "shared/net/rpc/methods.h"
 #include "shared/net/security/verify.h"
@@ -131,8 +132,13 @@ Result<void> Gatekeeper::permit(const security::Peer &peer, const rpc::Call &cal
 {
     QD_TRY(check(peer));
     const State &state = m_registry.state();
-    if (!isCandidate(state, peer) || isAnnouncement(state, peer, call))
+    if (!isCandidate(state, peer))
         return {};
+    if (isAnnouncement(state, peer, call)) {
+        // A founder, which fills its entry with member.update, is a member already.
+        const bool joins = call.method() == QLatin1String(api::kMemberAdmit.name);
+        return joins ? control::requireJoinableRelease(call.caller()) : Result<void>();
+    }
     // A member that has not announced itself yet retries after this code.
     return fail(
         code::conflict, QStringLiteral("%1 is refused: \"%2\" is not a member of the cluster.")

@@ -5,6 +5,7 @@
 #include "agent/cluster/control/node_links.h"
 #include "shared/base/effect.h"
 #include "shared/base/log.h"
+#include "shared/base/release.h"
 #include "shared/os/home_directory.h"
 #include "shared/os/text_file.h"
 
@@ -222,6 +223,8 @@ Task<> LocalCa::recordSelf()
     own.expiry = m_credentials.certificate.expiryDate().toSecsSinceEpoch();
     own.lastSeen = qAbs(now - stored.lastSeen) < kLastSeenSeconds ? stored.lastSeen : now;
     own.raftId = QString::number(m_setup.raftId, 16);
+    own.release = thisRelease().toString();
+    // Voters of 0.5 refuse these features unless every voter declares them.
     own.servesWorkers = true;
     own.decryptsSecrets = true;
     own.limitsSessions = true;

@@ -46,11 +46,12 @@ struct KeyRecord {
     std::optional<QString> machineId;
     std::optional<QStringList> rootKeys; ///< the consoles of root on its machine
     std::optional<bool> wiped;           ///< it was removed, and its machine's data deleted
+    std::optional<QString> release;      ///< of its programs; absent for 0.5 and older
 
     QD_FIELDS(
         version, kind, name, role, ca, expiry, lastSeen, revoked, verified, certificates, raftId,
         stagedCa, servesWorkers, decryptsSecrets, limitsSessions, paired, machineId, rootKeys,
-        wiped)
+        wiped, release)
     bool operator==(const KeyRecord &) const = default;
 };
 

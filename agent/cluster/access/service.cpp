@@ -44,6 +44,7 @@ Service::Service(LocalCa::Setup setup, const Cluster &cluster)
     connect(&m_gate, &Gatekeeper::admitted, this, publishSoon);
     connect(&m_registry, &Registry::changed, this, publishSoon);
     connect(&m_registry, &Registry::changed, this, &Service::enforce);
+    connect(&m_registry, &Registry::changed, this, &Service::nodeReleasesChanged);
     connect(&m_ca, &LocalCa::loaded, this, &Service::useCredentials);
     connect(&m_ca, &LocalCa::loaded, this, &Service::caInstalled);
 }
@@ -58,6 +59,7 @@ Result<void> Service::start(control::ControlService &control)
     m_gate.setWorkers(&control.membership());
     connect(&control.membership(), &control::WorkerDirectory::revoked, this, &Service::enforce);
     connect(&control.membership(), &control::WorkerDirectory::changed, this, [this] {
+        Q_EMIT nodeReleasesChanged();
         if (!m_publishTimer.isActive())
             m_publishTimer.start(kWorkerPublishDelayMs + int(m_rows.rows().size()));
     });
@@ -94,6 +96,14 @@ void Service::stop()
     m_control = nullptr;
 }
 
+std::optional<QList<NodeRelease>> Service::nodeReleases() const
+{
+    if (!m_control || !m_control->membership().isReady() || !m_registry.isReady() ||
+        m_registry.state().roster.members.isEmpty())
+        return std::nullopt;
+    return access::nodeReleases(m_registry.state(), m_control->membership().records());
+}
+
 void Service::useCredentials()
 {
     if (!m_control)
@@ -105,7 +115,7 @@ void Service::useCredentials()
     m_network.setCredentials(credentials);
     m_control->setCredentials(credentials);
     if (const auto authority = m_ca.find(security::keyId(credentials.authority)))
-        m_control->admission().setAuthority(*authority, !credentials.history.isEmpty());
+        m_control->admission().setAuthority(*authority);
 }
 
 void Service::enforce()

@@ -3,6 +3,7 @@
 
 #include "agent/cluster/access/gatekeeper.h"
 #include "agent/cluster/access/local_ca.h"
+#include "agent/cluster/access/node_releases.h"
 #include "agent/cluster/access/registry.h"
 #include "agent/cluster/access/worker_access.h"
 #include "shared/base/single_shot_timer.h"
@@ -65,6 +66,9 @@ public:
     /// Issues and records a certificate of single sign-on, and deletes the records of expired ones.
     Task<QByteArray> certifySession(QString name, QString role, QString csr, QDateTime expires);
     Task<> revokeSessions();
+    /// Every node's release. Empty until the records have been read; after that it may lag, as any
+    /// mirror does. See node_releases.h.
+    std::optional<QList<NodeRelease>> nodeReleases() const;
     Registry &registry() { return m_registry; }
     /// Valid between start() and stop().
     WorkerAccess &workers() { return *m_workers; }
@@ -74,6 +78,8 @@ Q_SIGNALS:
     void rulesChanged();
     /// installedCa() may have changed.
     void caInstalled();
+    /// nodeReleases() may have changed.
+    void nodeReleasesChanged();
 
 private:
     void addMethods(rpc::Methods &methods);

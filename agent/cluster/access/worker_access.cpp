@@ -106,11 +106,15 @@ WorkerAccess::WorkerAccess(
 {
     rpc::Methods &methods = control.methods();
     rpc::serve(methods, api::kWorkerJoin, [this](const auto &call) {
-        join(call.request()).spawn(this, [call](const Result<api::WorkerJoinReply> &joined) {
-            if (!joined)
-                qCWarning(lcControl).noquote() << "refused worker.join:" << joined.error().text();
-            call.reply(joined);
-        });
+        if (const auto joinable = control::requireJoinableRelease(call.caller()); !joinable)
+            return call.reply(fail(joinable.error()));
+        join(call.request(), call.caller().release)
+            .spawn(this, [call](const Result<api::WorkerJoinReply> &joined) {
+                if (!joined)
+                    qCWarning(lcControl).noquote()
+                        << "refused worker.join:" << joined.error().text();
+                call.reply(joined);
+            });
     });
     rpc::serve(methods, api::kWorkerFollow, this, &WorkerAccess::follow);
     rpc::serve(
@@ -215,8 +219,7 @@ Task<api::Items<api::PendingToken>> WorkerAccess::listAllTokens()
         const api::WorkerToken token = tokenOf(node, state.currentCa);
         tokens.items.append(
             {token.id, json[u"kind"].toString("worker"), token.name, json[u"role"].toString(),
-             token.expires,
-             json.contains(u"ca") ? json[u"ca"] == state.currentCa : !state.caReplaced});
+             token.expires, json[u"ca"] == state.currentCa});
     }
     co_return tokens;
 }
@@ -237,7 +240,8 @@ Task<> WorkerAccess::revokeToken(QString id)
     co_return {};
 }
 
-Task<api::WorkerJoinReply> WorkerAccess::join(api::WorkerJoinRequest request)
+Task<api::WorkerJoinReply>
+WorkerAccess::join(api::WorkerJoinRequest request, QVersionNumber release)
 {
     const QString name =
         security::JoinToken::secretName(QByteArray::fromHex(request.secret.toLatin1()));
@@ -257,10 +261,11 @@ Task<api::WorkerJoinReply> WorkerAccess::join(api::WorkerJoinRequest request)
             co_return invalid(
                 QStringLiteral("The machine %1 is already a member.").arg(request.machineId));
     }
-    co_return co_await enroll(request);
+    co_return co_await enroll(request, release);
 }
 
-Task<api::WorkerJoinReply> WorkerAccess::enroll(api::WorkerJoinRequest request)
+Task<api::WorkerJoinReply>
+WorkerAccess::enroll(api::WorkerJoinRequest request, QVersionNumber release)
 {
     const qint64 port = request.controlPort == 0 ? rpc::kControlPort : request.controlPort;
     QD_CO_TRY(validateWorker(request.machineId, request.name, request.address, port));
@@ -284,7 +289,8 @@ Task<api::WorkerJoinReply> WorkerAccess::enroll(api::WorkerJoinRequest request)
         .controlPort = int(port),
         .key = security::keyId(certificate),
         .ca = m_registry.state().currentCa,
-        .expiry = certificate.expiryDate().toSecsSinceEpoch()};
+        .expiry = certificate.expiryDate().toSecsSinceEpoch(),
+        .release = release.toString()};
     QD_CO_TRY(co_await m_directory.save(request.machineId, record, false));
     qCInfo(lcControl).noquote() << "worker" << request.machineId << request.name << "joined from"
                                 << request.address;
@@ -316,6 +322,8 @@ void WorkerAccess::follow(const FollowCall &call)
     record.controlPort = int(call->controlPort);
     record.ca = call->known.ca.left(stored.key.size());
     record.expiry = call->expiry;
+    const QVersionNumber release = call.caller().release;
+    record.release = release.isNull() ? std::nullopt : std::optional(release.toString());
     const auto wait = [this, call, machineId](const Result<void> &saved) {
         // The worker still learns the voters from a failure: it calls again with none known.
         if (!saved && !call->known.voters.isEmpty())

@@ -29,7 +29,7 @@ public:
 
     Task<api::IssuedToken> createToken(api::TokenRequest request);
     /// Issues a certificate and records the worker. The caller has authorized the request.
-    Task<api::WorkerJoinReply> enroll(api::WorkerJoinRequest request);
+    Task<api::WorkerJoinReply> enroll(api::WorkerJoinRequest request, QVersionNumber release);
 
     QList<AccessEntry> entries(const QHash<QString, qint64> &seen, qint64 now) const;
     /// A rotation is complete only when every worker trusts the new CA alone.
@@ -44,7 +44,7 @@ private:
     Task<api::Items<api::PendingToken>> listAllTokens();
     Task<api::Items<api::WorkerToken>> listTokens();
     Task<> revokeToken(QString id);
-    Task<api::WorkerJoinReply> join(api::WorkerJoinRequest request);
+    Task<api::WorkerJoinReply> join(api::WorkerJoinRequest request, QVersionNumber release);
     void follow(const FollowCall &call);
     void answerFollowers();
     Result<api::WorkerCertificate> renew(const rpc::Caller &caller) const;

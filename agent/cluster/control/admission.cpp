@@ -5,6 +5,7 @@
 #include "agent/store/client/requests.h"
 #include "shared/base/json_text.h"
 #include "shared/base/log.h"
+#include "shared/base/release.h"
 #include "shared/net/security/join_token.h"
 #include "shared/net/security/trust.h"
 #include "shared/net/security/verify.h"
@@ -61,6 +62,17 @@ void refuse(const Call &call, const Error &why)
 
 } // namespace
 
+Result<void> requireJoinableRelease(const rpc::Caller &newcomer)
+{
+    if (newcomer.release >= kOldestRelease)
+        return {};
+    return fail(
+        code::unsupported,
+        QStringLiteral("This machine's release of Quarterdeck is too old to join the cluster. "
+                       "Install release %1 on it, and try again.")
+            .arg(thisRelease().toString()));
+}
+
 Admission::Admission(
     security::Authority authority, About about, store::StoreClient &store, Membership &membership)
     : m_authority(std::move(authority))
@@ -97,10 +109,9 @@ void Admission::addMethods(rpc::Methods &methods)
     });
 }
 
-void Admission::setAuthority(security::Authority authority, bool replaced)
+void Admission::setAuthority(security::Authority authority)
 {
     m_authority = std::move(authority);
-    m_replaced = replaced;
 }
 
 Result<void> Admission::mayIssue() const
@@ -184,10 +195,8 @@ void Admission::take(
             }
             if (const auto may = mayIssue(); !may)
                 return done(fail(may.error()));
-            // Tokens of older agents name no CA. They predate any rotation.
             const QSslCertificate root(m_authority.certificatePem());
-            const QString ca = json.value(QLatin1String("ca")).toString();
-            if (ca.isEmpty() ? m_replaced : ca != security::keyId(root))
+            if (json[u"ca"].toString() != security::keyId(root))
                 return done(fail(
                     code::denied, QStringLiteral("The token was created before the cluster's CA "
                                                  "was replaced. Create a new token.")));
@@ -208,6 +217,9 @@ void Admission::take(
 
 void Admission::join(const CallOf<api::kClusterJoin> &call)
 {
+    if (const auto joinable = requireJoinableRelease(call.caller()); !joinable)
+        return refuse(call, joinable.error());
+
     NewMember who{call->machineId, call->name, call->address, {}};
     who.etcdAddress = call->etcdAddress.value_or(who.address);
     who.peerPort = port(call->peerPort, who.peerPort);

@@ -35,8 +35,7 @@ public:
         std::function<void(const rpc::CallOf<api::kClusterToken> &)> makeWorkerToken = {};
     };
     void setHooks(Hooks hooks) { m_hooks = std::move(hooks); }
-    /// `replaced`: it is not the cluster's first CA.
-    void setAuthority(security::Authority authority, bool replaced);
+    void setAuthority(security::Authority authority);
 
     using TokenAnswer = std::function<void(Result<QString>)>;
     /// For cluster.token and `quarterdeckd token`. `kind`: node or console; `role` of a console.
@@ -60,12 +59,15 @@ private:
     security::Authority m_authority;
     About m_about;
     Hooks m_hooks;
-    bool m_replaced = false;
     store::StoreClient &m_store;
     Membership &m_membership;
 };
 
-/// A kind of its own, so that an older agent, which would not enforce the name, refuses it.
+/// Refuses a joining node whose release is too old. That includes 0.5: it cannot be told from
+/// earlier releases, and in a migrated cluster it would run containers unconfined.
+Result<void> requireJoinableRelease(const rpc::Caller &newcomer);
+
+/// The kind of a console's token that fixes the user's name.
 inline const QString kInvitationKind = QStringLiteral("invitation");
 inline constexpr int kTokenSeconds = 900;
 inline constexpr int kReusableTokenSeconds = 3600;

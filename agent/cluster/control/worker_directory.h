@@ -19,7 +19,8 @@ struct WorkerRecord {
     QString key; ///< security::keyId() of its certificate
     QString ca;  ///< the same of the CA that it trusts
     qint64 expiry = 0;
-    QD_FIELDS(version, name, address, controlPort, key, ca, expiry)
+    std::optional<QString> release = {}; ///< of its programs; absent for 0.5 and older
+    QD_FIELDS(version, name, address, controlPort, key, ca, expiry, release)
     bool operator==(const WorkerRecord &) const = default;
 };
 
@@ -39,6 +40,7 @@ public:
     WorkerDirectory(store::StoreClient &store, Membership &voters);
     /// Not called on a worker, whose membership is passed through unchanged.
     void start();
+    bool isReady() const { return m_mirror.isReady(); }
 
     QList<Member> members() const override;
     QList<Member> expectedMembers() const override;

@@ -8,10 +8,10 @@
 #include "console/client/session/remote_subscription.h"
 #include "shared/async/async.h"
 #include "shared/base/log.h"
-#include "shared/formats/codec/codec.h"
+#include "shared/base/release.h"
 #include "shared/net/security/access_id.h"
 #include "shared/net/security/trust.h"
-#include "shared/protocol/model/node.h"
+#include "shared/protocol/api/methods/cluster.h"
 
 #include <QDeadlineTimer>
 #include <QFutureWatcher>
@@ -26,6 +26,38 @@ constexpr std::chrono::milliseconds kFailoverPoll{20};
 QCborMap routed(const CallOptions &options)
 {
     return options.node.isEmpty() ? QCborMap{} : QCborMap{{QStringLiteral("node"), options.node}};
+}
+
+/// Fails with code::unsupported if the agent's release is before kOldestRelease.
+Task<rpc::Dialled> dialSupportedAgent(rpc::Target target, QObject *context)
+{
+    auto dialling =
+        fromCallback<rpc::Dialled>([&](const auto &done) { rpc::dial(target, context, done); });
+    QD_CO_TRY_ASSIGN(dialled, co_await dialling);
+    QString version = dialled->welcome.value(QLatin1String("release")).toString();
+    if (version.isEmpty()) { // the hello of 0.5 and older does not say
+        // Queued, because the connection must not be destroyed inside its own callback.
+        auto asking = fromCallback<QCborMap>([&](const auto &done) {
+            dialled->connection->call(
+                api::kAgentAbout.name, {}, target.timeoutMs,
+                [context = QPointer(context), done](const Result<QCborMap> &reply) {
+                    if (context)
+                        QTimer::singleShot(0, context, [done, reply] { done(reply); });
+                });
+        });
+        const auto about = co_await asking;
+        if (!about && about.error().code != code::notFound)
+            co_return fail(code::unreachable, target.address + ": " + about.error().text());
+        version = about.value_or(QCborMap()).value(QLatin1String("version")).toString();
+    }
+
+    if (releaseOf(version) >= kOldestRelease)
+        co_return *dialled;
+    co_return fail(
+        code::unsupported,
+        QStringLiteral("The agent at %1 runs a release before %2, which this client does not "
+                       "support. %3")
+            .arg(target.address, kOldestRelease.toString(), adviceForOldRelease()));
 }
 
 } // namespace
@@ -87,17 +119,18 @@ void RemoteClient::tryNext()
         return {};
     };
     m_attempt = std::make_unique<QObject>();
-    rpc::dial(target, m_attempt.get(), [this, address](const Result<rpc::Dialled> &dialled) {
-        m_attempt.release()->deleteLater();
-        if (dialled) {
-            connected(address, *dialled);
-            return;
-        }
-        qCInfo(lcSession).noquote() << "cannot connect to" << address << dialled.error().text();
-        Q_EMIT trouble(dialled.error());
-        ++m_next;
-        pauseThenRetry();
-    });
+    dialSupportedAgent(target, m_attempt.get())
+        .spawn(m_attempt.get(), [this, address](const Result<rpc::Dialled> &dialled) {
+            m_attempt.release()->deleteLater();
+            if (dialled) {
+                connected(address, *dialled);
+                return;
+            }
+            qCInfo(lcSession).noquote() << "cannot connect to" << address << dialled.error().text();
+            Q_EMIT trouble(dialled.error());
+            ++m_next;
+            pauseThenRetry();
+        });
 }
 
 void RemoteClient::pauseThenRetry()
@@ -143,8 +176,6 @@ void RemoteClient::connected(const QString &address, const rpc::Dialled &dialled
         if (m_connection && subscription)
             start(*subscription);
     }
-    if (m_connection)
-        learnAddressesOfOldAgent();
 }
 
 void RemoteClient::lost(const Error &why)
@@ -170,36 +201,15 @@ void RemoteClient::learnAddresses()
     m_connection->call(
         api::kNodeAddresses.name, api::toMap(api::NodeAddressQuery{.votersOnly = true}), 10'000,
         [self = QPointer<RemoteClient>(this)](const Result<QCborMap> &answer) {
-            if (self && (answer || answer.error().code == code::notFound))
-                self->takeAddressBook(answer);
+            if (self && answer)
+                self->takeAddressBook(*answer);
         });
 }
 
-void RemoteClient::takeAddressBook(const Result<QCborMap> &answer)
+void RemoteClient::takeAddressBook(const QCborMap &answer)
 {
-    m_isOldAgent = !answer;
-    if (const auto book =
-            api::fromCbor<api::Items<api::NodeAddresses>>(answer.value_or(QCborMap())))
+    if (const auto book = api::fromCbor<api::Items<api::NodeAddresses>>(answer))
         addAddresses(controlAddresses(book->items, splitAddress(m_connectedTo).first));
-}
-
-void RemoteClient::learnAddressesOfOldAgent()
-{
-    m_connection->call(
-        QStringLiteral("node.list"), {}, 10'000,
-        [self = QPointer<RemoteClient>(this)](const Result<QCborMap> &answer) {
-            if (!self || !answer || !self->m_isOldAgent)
-                return;
-            const auto nodes = codec::listFromCbor<Node>(*answer, QStringLiteral("items"));
-            if (!nodes)
-                return;
-            QStringList voters;
-            for (const Node &node : *nodes) {
-                if (!node.worker)
-                    voters.append(node.address);
-            }
-            self->addAddresses(voters);
-        });
 }
 
 void RemoteClient::addAddresses(const QStringList &addresses)
@@ -298,7 +308,7 @@ RemoteClient::callOnce(const QString &method, const QCborMap &params, const Call
     if (!m_connection)
         return finishedCall(fail(code::unreachable, QStringLiteral("Not connected to a cluster.")));
     if (method == u"node.remove") // that node's address may be the only one known so far
-        m_isOldAgent ? learnAddressesOfOldAgent() : learnAddresses();
+        learnAddresses();
     const auto promise = std::make_shared<QPromise<Result<QCborMap>>>();
     promise->start();
     const QFuture<Result<QCborMap>> future = promise->future();
@@ -306,7 +316,7 @@ RemoteClient::callOnce(const QString &method, const QCborMap &params, const Call
                          isAddressBook = method == QLatin1String(api::kNodeAddresses.name)](
                             const Result<QCborMap> &result) {
         if (isAddressBook && result && self)
-            self->takeAddressBook(result);
+            self->takeAddressBook(*result);
         promise->addResult(result);
         promise->finish();
     };

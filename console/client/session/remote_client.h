@@ -76,8 +76,7 @@ private:
     void lost(const Error &why);
     void pauseThenRetry();
     void learnAddresses();
-    void learnAddressesOfOldAgent();
-    void takeAddressBook(const Result<QCborMap> &answer);
+    void takeAddressBook(const QCborMap &answer);
     void addAddresses(const QStringList &addresses);
     void routeFrame(const QCborMap &frame);
     void start(RemoteSubscription &subscription);
@@ -87,7 +86,6 @@ private:
     qsizetype m_next = 0;   ///< whose turn it is
     qsizetype m_failed = 0; ///< attempts since the last success
     QString m_connectedTo;
-    bool m_isOldAgent = false; ///< it does not serve node.addresses
     State m_state = State::Disconnected;
     QCborMap m_welcome;
     std::shared_ptr<rpc::Connection> m_connection;

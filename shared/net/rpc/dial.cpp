@@ -4,6 +4,7 @@
 #include "shared/base/effect.h"
 
 #include "shared/base/host_port.h"
+#include "shared/base/release.h"
 
 #include <QCborArray>
 #include <QNetworkProxy>
@@ -77,6 +78,7 @@ private:
         const QCborMap params{
             {QStringLiteral("version"), 1},
             {QStringLiteral("client"), m_target.client},
+            {QStringLiteral("release"), thisRelease().toString()},
             {QStringLiteral("features"), QCborArray{}}};
         const QPointer<Attempt> self(this);
         m_connection->call(

@@ -7,6 +7,7 @@
 
 #include <QCborMap>
 #include <QHash>
+#include <QVersionNumber>
 #include <functional>
 #include <memory>
 
@@ -19,6 +20,8 @@ struct Caller {
     QByteArray certificatePem = {}; ///< of the connection on which the call arrived
     QString origin = {};            ///< of a routed call: the original caller, as text
     bool isAudited = false;         ///< of a routed call: the routing node records it
+    /// Of the program at the other end of the connection. Null for 0.5 and older, which do not say.
+    QVersionNumber release = {};
     QString text() const { return origin.isEmpty() ? identity.text() : origin; }
 };
 

@@ -2,6 +2,7 @@
 #include "shared/net/rpc/server_session.h"
 
 #include "shared/base/log.h"
+#include "shared/base/release.h"
 
 #include <QCborArray>
 
@@ -91,7 +92,7 @@ Caller ServerSession::effectiveCaller(const QCborMap &frame) const
     Caller out = m_caller;
     out.role = security::roleFromName(as.value(QLatin1String("role")).toString())
                    .value_or(security::Role::None);
-    // Older agents and `quarterdeckd token` send only the role, and keep no audit log.
+    // `quarterdeckd token` sends only the role, and keeps no audit log.
     out.origin = as.value(QLatin1String("caller")).toString();
     out.isAudited = as.value(QLatin1String("audited")).toBool();
     if (out.origin.isEmpty())
@@ -112,8 +113,10 @@ Result<QCborMap> ServerSession::hello(const Call &call)
                 .arg(kProtocol)
                 .arg(version));
     m_greeted = true;
+    m_caller.release = releaseOf(call.params().value(QLatin1String("release")).toString());
     QCborMap welcome{
         {QStringLiteral("version"), kProtocol},
+        {QStringLiteral("release"), thisRelease().toString()},
         {QStringLiteral("cluster"),
          QCborMap{
              {QStringLiteral("id"), m_about.clusterId},

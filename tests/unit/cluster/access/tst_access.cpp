@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/cluster/access/node_releases.h"
 #include "agent/cluster/access/policy.h"
 #include "shared/base/random.h"
 #include "shared/net/security/pki_folder.h"
@@ -75,16 +76,21 @@ private Q_SLOTS:
         QCOMPARE(checkFrames(state, removed, 7, 1).value(), false);
     }
 
-    void workersNeedEveryVoterToSupportThem()
+    void aNodeWithoutARecordedReleaseCountsAsOld()
     {
         State state = threeMembers();
-        state.keys["k1"].servesWorkers = true;
-        state.keys.remove("k3"); // a released agent records no key
+        state.keys["k1"].release = "0.6";
+        state.keys.remove("k3");
         state.roster.members.append({4, {}, "reserved", true});
-        QVERIFY(requireWorkerSupport(state).error().message.contains(": node-2, node-3. Upgrade"));
-        state.keys["k2"].servesWorkers = true;
-        state.roster.members.removeAt(2);
-        QVERIFY(requireWorkerSupport(state));
+        state.roster.members.append({5, "m5", "promoted", true});
+        const QMap<QString, control::WorkerRecord> workers{
+            {"m1", {.name = "demoted"}},
+            {"m5", {.name = "promoted", .release = "0.6"}},
+            {"m6", {.name = "old"}}};
+
+        const QList<NodeRelease> expected{
+            {"node-1", {0, 6}}, {"node-2", {}}, {"node-3", {}}, {"promoted", {0, 6}}, {"old", {}}};
+        QCOMPARE(nodeReleases(state, workers), expected);
     }
 
     void aWorkerPassesNeitherAsNodeNorAsConsole()
