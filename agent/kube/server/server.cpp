@@ -6,6 +6,7 @@
 #include "agent/kube/core/dns_service.h"
 #include "agent/kube/core/settings.h"
 #include "agent/kube/server/action_review.h"
+#include "agent/kube/server/client_release.h"
 #include "agent/kube/server/engine/forwarding.h"
 #include "agent/kube/server/engine/impersonation.h"
 #include "agent/kube/server/engine/options.h"
@@ -249,6 +250,7 @@ Task<> Server::serve(CallPtr call, Credentials credentials)
     QD_CO_TRY(co_await impersonate(call));
     if (const auto parsed = call->query.add(call->rawQuery); !parsed)
         co_return fail(badRequestError(parsed.error().text()));
+    QD_CO_TRY(co_await checkClientRelease(m_context.cache, call, *path));
     if (const ObjectPtr apiService = apiServiceFor(m_context.state(), *path)) {
         QD_CO_TRY(trackStream(*call, *peer));
         co_return co_await forward(call, *path, apiService);
