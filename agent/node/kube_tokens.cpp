@@ -63,8 +63,8 @@ kube::kubelet::TokenSource startPodTokens(
     if (!access)
         return std::bind_front(
             requestPodToken, dynamic_cast<const workers::RemoteStore *>(&agent.store));
-    const auto tokens = std::make_shared<kube::server::TokenIssuer>(
-        context.cache, [access] { return access->installedCa(); });
+    const auto tokens =
+        std::make_shared<kube::server::TokenIssuer>([access] { return access->installedCa(); });
     rpc::serve(agent.methods, api::kWorkerPodToken, [context, tokens](const auto &call) {
         const kube::PodTokenRequest request{
             {kube::Kind::Pod, call->podNamespace, call->podName},

@@ -99,13 +99,9 @@ Result<QStringList> applyRuntimeClass(const State &state, QJsonObject &pod)
     setEntry(pod, "metadata.annotations", kRuntimeHandlerAnnotation, handler);
     if (handler == kOnlyHandler)
         return QStringList();
-    // A node of version 0.2 lists no handlers, and would run the pod with runc.
-    const QString problem = "no node has the runtime handler \"" + handler + u'"';
-    for (const auto &entry : state.all(Kind::Node)) {
-        if (arrayAt(entry.second->json, "status.runtimeHandlers").isEmpty())
-            return fail(rejectedPodError(pod, problem));
-    }
-    return QStringList{"spec.runtimeClassName: the pod will not run: " + problem};
+    return QStringList{
+        "spec.runtimeClassName: the pod will not run: no node has the runtime handler \"" +
+        handler + u'"'};
 }
 
 QJsonObject overheadOf(const QJsonObject &pod)

@@ -232,7 +232,7 @@ Task<> PodWorker::useOwnClaim(bool isRunning)
     co_return filled;
 }
 
-/// For a container that has started without its claim, as under 0.2.
+/// For a container that has started without its claim.
 Task<> PodWorker::useOwnClaimWhileRunning()
 {
     const auto used = co_await useOwnClaim(true);
@@ -244,7 +244,7 @@ Task<> PodWorker::useOwnClaimWhileRunning()
 }
 
 /// An image's VOLUME is filled in the pod's directory, and then moves to the pod's own claim. If no
-/// claim arrives, as under a leader of 0.2, the container starts without one.
+/// claim arrives in time, the container starts without one.
 Task<> PodWorker::prepareImageVolumes(QString imageRoot, Action start, ContainerPlan *plan)
 {
     constexpr std::chrono::milliseconds pause{50};

@@ -97,11 +97,8 @@ Task<> VolumeReclaimer::reclaim(Key key)
             *volume, "kubelet", EventType::Warning, "VolumeFailedDelete", removed.error().text());
         co_return removed;
     }
-    // Without the object or the item, a restore would report the data as lost. Voters of 0.2 deny
-    // it.
-    const auto listed = co_await m_trash.publish();
-    if (!listed && listed.error().code != code::denied)
-        co_return fail(listed.error());
+    // Without the object or the item, a restore would report the data as lost.
+    QD_CO_TRY(co_await m_trash.publish());
     // One write, because a worker may delete its volume but not change it.
     const Mutation finish = [nowMs = m_context.nowMs()](QJsonObject &json) {
         removeAt(json, "metadata.finalizers");

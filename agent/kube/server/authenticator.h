@@ -57,7 +57,7 @@ private:
 
     const Context &m_context;
     AccessControl m_access;
-    TokenIssuer m_tokens{m_context.cache, m_access.authority};
+    TokenIssuer m_tokens{m_access.authority};
     security::Subject m_subject;
     http::TlsContext m_tls;
     QSslCertificate m_certificate;

@@ -7,10 +7,10 @@
 
 namespace qd::kube::server {
 
-/// Signs with ES256, unless an API server of the cluster would refuse such a token.
-class TokenIssuer : public QObject {
+/// Signs service account tokens with a key that is derived from the CA's.
+class TokenIssuer {
 public:
-    TokenIssuer(Cache &cache, std::function<Result<security::Authority>()> authority);
+    explicit TokenIssuer(std::function<Result<security::Authority>()> authority);
 
     Result<security::Authority> authority() const { return m_authority(); }
     Result<TokenKeys> keys() const;
@@ -18,10 +18,8 @@ public:
     Result<QByteArray> mint(TokenClaims claims) const;
 
 private:
-    const State &m_state;
     std::function<Result<security::Authority>()> m_authority;
-    mutable std::optional<TokenAlgorithm> m_algorithm; ///< empty: to be read from the Nodes
-    mutable QByteArray m_authorityKey;                 ///< from which m_keys were derived
+    mutable QByteArray m_authorityKey; ///< from which m_keys were derived
     mutable std::optional<TokenKeys> m_keys;
 };
 

@@ -74,8 +74,8 @@ Holder::~Holder()
         ignore(m_interfaces.sync({})); // otherwise they expire
 }
 
-/// Every voter must confirm: one of an earlier release, or one that is cut off from the store,
-/// would otherwise vote for another node.
+/// Every voter must confirm: one that is cut off from the store would otherwise vote for another
+/// node.
 Task<> Holder::keep()
 {
     if (m_held.isEmpty())

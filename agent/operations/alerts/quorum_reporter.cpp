@@ -89,7 +89,7 @@ void QuorumReporter::update(operations::Step &step, const QuorumStatus &status)
     }
 }
 
-/// A voter that does not respond, or is too old to know the method, does not report either.
+/// A voter that does not respond does not report either.
 Task<> QuorumReporter::elect()
 {
     const QList<control::Member> members = m_agent.membership.members();

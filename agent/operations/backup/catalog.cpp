@@ -64,7 +64,7 @@ Task<> Catalog::saveRows(QList<Manifest> backups)
     for (const Manifest &backup : std::as_const(backups)) {
         const bool isListed = gone.contains(backup.id);
         StoredRow row = isListed ? gone.take(backup.id) : StoredRow::of(backup);
-        // An older agent drops the sequence from a row that it writes.
+        // A row that release 0.2 has stored lacks the sequence.
         if (std::exchange(row.manifest.sequence, backup.sequence) != backup.sequence || !isListed)
             QD_CO_TRY(co_await saveRow(row));
     }

@@ -129,8 +129,6 @@ Task<Reply> NodeSteps::runOn(
     if (reply)
         co_return reply;
     Error error = reply.error();
-    if (error.message.startsWith(u"its agent is too old"))
-        error.message = "its agent is too old for backups";
     if (error.code == code::unreachable)
         error.code = code::nodeUnreachable;
     co_return fail(error.during(nodes.nameOf(node)));
@@ -187,7 +185,7 @@ Task<api::VolumeSnapshot> NodeSteps::save(api::VolumeBackupStep step)
         source->isUnused ? Result<Hook>() : hookFor(m_context.kubernetes.state(), *source->volume));
     if (hook->pod)
         co_return co_await saveWithHook(m_context, *source, *hook);
-    const QList<VolumeToSave> alone{*source}; // a voter of version 0.2 knows no groups
+    const QList<VolumeToSave> alone{*source}; // it is unused, or has lost its hook meanwhile
     QD_CO_TRY_ASSIGN(outcomes, co_await saveInstant(m_context, alone));
     if (!outcomes->first().error.isEmpty())
         co_return fail(code::io, outcomes->first().error);

@@ -195,20 +195,16 @@ VolumeSaver::request(kube::kinds::VolumeCopy place, NodeSteps::Group steps, bool
 {
     if (!hasHooks) {
         auto reply = co_await m_job.steps.saveGroupOn(place.machineId, steps);
-        if (reply || reply.error().code != code::unsupported) {
-            QD_CO_TRY(reply);
-            for (api::VolumeOutcome &outcome : reply->items) {
-                if (!outcome.error.isEmpty())
-                    outcome.error.prepend(place.node + ": ");
-            }
-            co_return reply->items;
+        QD_CO_TRY(reply);
+        for (api::VolumeOutcome &outcome : reply->items) {
+            if (!outcome.error.isEmpty())
+                outcome.error.prepend(place.node + ": ");
         }
+        co_return reply->items;
     }
     QList<api::VolumeOutcome> outcomes;
     for (const api::VolumeBackupStep &step : std::as_const(steps.items)) {
-        auto saved = co_await m_job.steps.saveOn(place.machineId, step);
-        if (saved && !hasHooks)
-            saved->flaw = "it may have changed while it was read; upgrade " + place.node;
+        const auto saved = co_await m_job.steps.saveOn(place.machineId, step);
         outcomes.append(outcomeOf(saved));
     }
     co_return outcomes;

@@ -214,9 +214,7 @@ Task<EncryptionStatus> Service::statusOf(control::Member voter)
     row.nodeId = voter.nodeId;
     row.nodeName = voter.name;
     row.state = QStringLiteral("unknown");
-    row.message = reply.error().code == code::unsupported
-                      ? QStringLiteral("Its agent is too old to encrypt secrets")
-                      : reply.error().text();
+    row.message = reply.error().text();
     co_return row;
 }
 
@@ -249,13 +247,6 @@ Task<EncryptionStatus> Service::changeKey(Change change)
     const bool hasKey = record && !record->keyId.isEmpty();
     if (hasKey && change == Change::Enable)
         co_return status();
-    const QStringList names = m_access.votersWithoutEncryption(access::Unrecorded::Include);
-    if (!hasKey && !names.isEmpty())
-        co_return fail(
-            code::conflict,
-            QStringLiteral("These voters are too old to read encrypted secrets, or have never "
-                           "started: %1. Upgrade and start them, or remove them.")
-                .arg(names.join(", ")));
     QD_CO_TRY(m_access.issuer());
     const quint64 index = read ? read->node.modifiedIndex : 0;
     const auto replaced = co_await replaceKey(&m_secrets, index);
@@ -337,11 +328,6 @@ QList<HealthProblem> Service::problems() const
         found << health::problemOf("encryption.key", Severity::Error, self, row.message);
     if (row.state == u"encrypting" && (!lastError().isEmpty() || (isLeader && row.pending > 0)))
         found << health::problemOf("encryption.pending", Severity::Warning, self, row.message);
-    if (!isLeader || row.keyId.isEmpty())
-        return found;
-    for (const QString &name : m_access.votersWithoutEncryption(access::Unrecorded::Omit))
-        found << health::problemOf(
-            "encryption.key", Severity::Error, {name, name}, "Its agent is too old");
     return found;
 }
 

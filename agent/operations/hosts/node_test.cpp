@@ -137,8 +137,7 @@ Task<Finding> NodeTest::reachPod(QString machineId, QString address)
             kTestCallMs);
         if (reached)
             co_return Finding();
-        if (reached.error().code != code::unsupported) // an older worker
-            finding.fault = other.name + " cannot reach a new pod: " + reached.error().text();
+        finding.fault = other.name + " cannot reach a new pod: " + reached.error().text();
     }
     co_return finding;
 }

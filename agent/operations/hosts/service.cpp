@@ -36,7 +36,6 @@ private:
     Task<QList<Survey>> survey(bool refresh);
     Task<api::Items<HostUpdate>> list();
     Task<api::HostsStatus> status();
-    Task<> requireNewVoters();
     Task<HostPolicy> setPolicy(api::SetHostPolicy request);
     Task<HostRollout> runNow(api::RunHostUpdate request);
     Task<HostRollout> resume();
@@ -152,26 +151,8 @@ Task<api::HostsStatus> HostService::status()
     co_return shownStatus();
 }
 
-/// An older voter could become the leader, and would then leave the rollout where it is.
-Task<> HostService::requireNewVoters()
-{
-    const api::NoParameters none;
-    auto calls = control::callEach(
-        m_nodes, control::votingPeersOf(m_nodes), api::kHostsStatus, none, kOrderCallMs);
-    QD_CO_TRY_ASSIGN(replies, co_await calls);
-    for (const auto &[id, reply] : *replies) {
-        if (!reply && reply.error().code == code::unsupported)
-            co_return fail(
-                code::unsupported,
-                "The agent of " + m_nodes.nameOf(id) + " cannot update hosts. Upgrade it first");
-    }
-    co_return {};
-}
-
 Task<HostPolicy> HostService::setPolicy(api::SetHostPolicy request)
 {
-    if (request.scope != u"off")
-        QD_CO_TRY(co_await requireNewVoters());
     auto edit = m_policy.edit([request](HostPolicy &policy) {
         return changePolicy(policy, request).map([&](const auto &next) { policy = next; });
     });
@@ -196,7 +177,6 @@ Task<HostRollout> HostService::editRun(std::function<Result<void>(Run &)> change
 
 Task<HostRollout> HostService::runNow(api::RunHostUpdate request)
 {
-    QD_CO_TRY(co_await requireNewVoters());
     QD_CO_TRY_ASSIGN(shown, co_await status());
     const QString usual = shown->policy.scope == u"all" ? "all" : "security";
     const QString scope = request.scope.isEmpty() ? usual : request.scope;

@@ -6,7 +6,6 @@
 #include "agent/operations/outside/record.h"
 #include "agent/store/client/operations.h"
 #include "shared/base/invalid.h"
-#include "shared/base/log.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/model/etcd_error.h"
 
@@ -55,14 +54,14 @@ Task<> publishOnce(store::StoreClient &store, QString key, api::OutsideAddresses
     co_return {};
 }
 
-/// Waits for a quorum. Fails only on a worker whose voter is too old to accept the record.
+/// Waits for a quorum.
 Task<> publish(store::StoreClient &store, QString key, api::OutsideAddresses record)
 {
     co_await yield();
     for (;;) {
         const auto published = co_await publishOnce(store, key, record);
-        if (published || published.error().code == code::denied)
-            co_return record.hosts.isEmpty() ? Result<void>() : published;
+        if (published)
+            co_return {};
         co_await sleepFor(kPublishRetry);
     }
 }
@@ -122,12 +121,7 @@ control::Feature start(const control::FeatureContext &context, const node::Confi
     });
     auto feature = std::make_unique<QObject>();
     publish(context.store, recordKey(context.machineId), {config.outsideAddresses})
-        .spawn(feature.get(), [](const Result<void> &published) {
-            if (!published)
-                qCWarning(lcNode).noquote() << "cannot publish the outside addresses; upgrade the "
-                                               "voters, and restart this agent:"
-                                            << published.error().text();
-        });
+        .spawn(feature.get(), [](const Result<void> &) {});
     return feature;
 }
 

@@ -129,7 +129,6 @@ private:
             co_return invalid("A session lasts from 1 to 24 hours.");
         QD_CO_TRY(
             require(provider.scopes.split(u' ').contains(u"openid"), "The scopes lack openid."));
-        QD_CO_TRY(m_context.access->requireSessionSupport());
         QD_CO_TRY_ASSIGN(stored, co_await load());
         if (!provider.clientSecret && provider.issuer == stored->provider.issuer)
             provider.clientSecret = stored->provider.clientSecret;
@@ -179,7 +178,6 @@ private:
         QD_CO_TRY_ASSIGN(stored, co_await load());
         QD_CO_TRY_ASSIGN(claims, co_await redeem(stored->provider, proof, now));
         QD_CO_TRY_ASSIGN(person, personOf(*claims, *stored));
-        QD_CO_TRY(m_context.access->requireSessionSupport());
         QD_CO_TRY_ASSIGN(ca, m_context.access->issuer());
         const auto expires =
             QDateTime::fromSecsSinceEpoch(now + stored->provider.hours * 3600LL, Qt::UTC);

@@ -57,7 +57,6 @@ private:
     void decide(operations::Step &step);
     Task<> search(QList<backup::FormerMachine> machines);
     Task<> survey(kube::ObjectPtr node);
-    Task<QStringList> findPresumed(QString machineId);
     Task<Survivors> current();
     Task<api::Items<api::SurvivingCopy>> list();
     Task<> adopt(api::SurvivorAdoption request);
@@ -171,41 +170,18 @@ Task<> Service::survey(kube::ObjectPtr node)
     const control::NodeLookup nodes(m_context.agent);
     auto listing = control::callPeer(
         nodes, machineId, api::kNodeVolumeDirectories, {}, control::kPeerDeadlineMs);
-    const auto listed = co_await listing;
-    auto directories = listed.map([](const api::Items<QString> &all) { return all.items; });
-    if (!listed && listed.error().code == code::unsupported)
-        directories = co_await findPresumed(machineId);
-    QD_CO_TRY(directories);
+    QD_CO_TRY_ASSIGN(directories, co_await listing);
     // A copy that was fenced after the backup is listed as such again.
-    QStringList fenced = directories->filter(kFencedPrefix);
+    QStringList fenced = directories->items.filter(kFencedPrefix);
     fenced.replaceInStrings(kFencedPrefix, QString());
     const QList<FormerCopy> unlisted = backup::unrecordedCopies(objects(), *node, fenced);
     for (const FormerCopy &copy : unlisted)
         QD_CO_TRY(co_await setAside(copy));
     auto note = m_record.edit([&](Survivors &stored) {
-        stored.noteSurvey(objects(), *node, *directories);
+        stored.noteSurvey(objects(), *node, directories->items);
         return Result<void>();
     });
     co_return co_await note;
-}
-
-/// An agent of 0.3 cannot list its directories, but it confirms those that the backup names.
-Task<QStringList> Service::findPresumed(QString machineId)
-{
-    QD_CO_TRY_ASSIGN(record, m_record.get());
-    const control::NodeLookup nodes(m_context.agent);
-    QStringList directories;
-    for (const FormerCopy &copy : record->copies) {
-        if (copy.machineId != machineId)
-            continue;
-        const api::VolumeCopy request{copy.volume, copy.copyId};
-        QD_CO_TRY_ASSIGN(
-            found, co_await control::callPeer(
-                       nodes, machineId, api::kNodeVolumeFind, request, control::kPeerDeadlineMs));
-        if (found->exists)
-            directories.append(copy.directory());
-    }
-    co_return directories;
 }
 
 Task<Survivors> Service::current()
@@ -253,8 +229,6 @@ Task<> Service::switchTo(FormerCopy offer, kube::ObjectPtr volume)
         const auto renamed = co_await control::callPeer(
             &m_context.agent.links, offer.machineId, api::kNodeVolumeRename.name,
             api::toMap(request), control::kPeerDeadlineMs);
-        if (!renamed && renamed.error().code == code::unsupported)
-            co_return fail(code::unsupported, "Upgrade the agent on " + offer.node + " first");
         QD_CO_TRY(renamed);
     }
     QD_CO_TRY(co_await volumes::reassign(m_context.kubernetes, volume, copy));

@@ -184,7 +184,7 @@ struct RestoreRun {
         co_return co_await take(source, part->name, item.id);
     }
 
-    /// A voter of version 0.3 assigns no ID.
+    /// A restore that release 0.3 has stored has no ID.
     QString replacementId() const
     {
         return restore.replacement.isEmpty() ? restore.replacing.value(0) : restore.replacement;

@@ -243,13 +243,8 @@ private:
     Task<> remove(api::VolumeCopy copy)
     {
         QD_CO_TRY_ASSIGN(paths, pathsOf(copy));
-        // A voter of version 0.2 sends no description.
-        trash::Item item{
-            .reason = trash::reason::kPruned, .name = "default/" + copy.name, .volume = copy.name};
-        if (const ObjectPtr volume = m_kube.state().find({kinds::kVolume, {}, copy.name}))
-            item = kubelet::trashItemOf(*volume, item.reason);
-        item = trash::kItemFormat.decode<trash::Item>(copy.description).value_or(item);
-        co_return co_await m_trash.put(paths->fenced, item);
+        QD_CO_TRY_ASSIGN(item, trash::kItemFormat.decode<trash::Item>(copy.description));
+        co_return co_await m_trash.put(paths->fenced, *item);
     }
 
     Context m_kube;

@@ -89,10 +89,9 @@ Task<> OldCopies::settle(ObjectPtr volume, kinds::OldCopy old)
         co_return co_await setFate(volume, old.copy, Fate::Outdated);
     const auto exists =
         co_await callAboutCopy(links(), api::kNodeVolumeFence.name, volume->key.name, old.copy);
-    // An agent that is too old for this call has not received a copy either.
-    if (exists ? !*exists : exists.error().code == code::unsupported && old.fate == Fate::Redundant)
-        co_return co_await setFate(volume, old.copy, std::nullopt);
     QD_CO_TRY(exists);
+    if (!*exists)
+        co_return co_await setFate(volume, old.copy, std::nullopt);
     if (old.goesToTrash() && reachableNode(state, kinds::managingNodeOf(*volume))) {
         QD_CO_TRY_ASSIGN(isSpare, co_await hasCurrentCopy(volume));
         if (*isSpare)

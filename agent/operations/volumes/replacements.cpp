@@ -18,8 +18,7 @@ namespace {
 
 constexpr qint64 kReplacementPollMs = 250;
 constexpr qint64 kMergeDeadlineMs = 86'400'000; ///< it reads both copies of a volume
-/// A leader of version 0.3 knows no replacements, so after this time their author stands in. It is
-/// longer than a change of leader takes.
+/// How long a caller waits for a step that keeps failing. A change of leader takes less.
 constexpr qint64 kLeaderPatienceMs = 15'000;
 
 QString replacementKey(const QString &id)
@@ -136,37 +135,29 @@ void Replacements::decide(operations::Step &step)
 {
     const State &state = m_context.kubernetes.state();
     const bool isLeader = m_context.runtime.isLeader();
-    const auto watches = std::exchange(m_watches, {});
+    const auto busyBefore = std::exchange(m_busyMs, {});
     for (const auto &[id, record] : m_records.all().asKeyValueRange()) {
         if (!record.isRunning())
             continue;
         step.repeatIn(kReplacementPollMs); // for pods, nodes, the guard and the leadership
-        Watch &watch = m_watches[id] = watches.value(id, {step.monotonicMs, step.monotonicMs});
+        qint64 &busyMs = m_busyMs[id] = busyBefore.value(id, step.monotonicMs);
         const auto guard = m_context.agent.store.getLocal({record.guardKey});
         const bool isGuarded = guard && guard->node.value.startsWith(record.guardValue.toUtf8());
-        // A partial copy takes the leader long, and needs a hold that is obeyed.
-        watch.standsIn |= !isLeader && !record.isPartial() &&
-                          record.author == m_context.agent.machineId &&
-                          step.monotonicMs - watch.currentMs > kLeaderPatienceMs;
-        const ReplacementPlan plan = planReplacement(
-            state, {id, record, isGuarded, step.monotonicMs - watch.busyMs, !watch.standsIn});
-        const bool hasWork = plan.next || !plan.writes.isEmpty() || !plan.podsToStop.empty();
+        const ReplacementPlan plan =
+            planReplacement(state, {id, record, isGuarded, step.monotonicMs - busyMs});
         if (plan.isBusy)
-            watch.busyMs = step.monotonicMs;
-        if (!hasWork)
-            watch.currentMs = step.monotonicMs;
-        else if (isLeader || watch.standsIn)
+            busyMs = step.monotonicMs;
+        if (isLeader && (plan.next || !plan.writes.isEmpty() || !plan.podsToStop.empty()))
             step.act(
                 record.subject + u' ' + id, carryOut(id, m_records.indexOf(id), plan),
                 record.isPartial() && plan.checksCopies ? kMergeDeadlineMs
                                                         : operations::Step::kDeadlineMs);
     }
-    for (const auto &[id, error] : m_records.errors().asKeyValueRange()) {
-        if (isLeader) // so that health reports it
-            step.act(id, failWith(error));
-    }
-    // A record that cannot be read may still hold its volumes. Every voter releases the others,
-    // because the leader may be older.
+    if (!isLeader)
+        return;
+    for (const auto &[id, error] : m_records.errors().asKeyValueRange())
+        step.act(id, failWith(error)); // so that health reports it
+    // A record that cannot be read may still hold its volumes.
     const QList<PlaceWrite> releases = planReleases(state, m_records.all());
     if (!releases.isEmpty() && m_records.errors().isEmpty())
         step.act("held volumes", write(releases));

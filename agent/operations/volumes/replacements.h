@@ -25,12 +25,6 @@ public:
     explicit Replacements(const operations::Context &context);
 
 private:
-    struct Watch {
-        qint64 currentMs = 0;  ///< when no work was last waiting for the leader
-        qint64 busyMs = 0;     ///< see ReplacementInput::idleMs
-        bool standsIn = false; ///< this node is the author, and does the leader's work
-    };
-
     void decide(operations::Step &step);
     Task<> carryOut(QString id, quint64 index, ReplacementPlan plan);
     Task<> perform(QString id, quint64 index, ReplacementPlan plan);
@@ -41,7 +35,7 @@ private:
 
     operations::Context m_context;
     operations::Records<Replacement> m_records;
-    QHash<QString, Watch> m_watches; ///< of the running records
+    QHash<QString, qint64> m_busyMs; ///< of the running records; see ReplacementInput::idleMs
     operations::Controller m_controller;
 };
 

@@ -2,7 +2,6 @@
 #include "agent/operations/volumes/tunnel.h"
 
 #include "agent/cluster/control/peers.h"
-#include "shared/net/rpc/unknown_method.h"
 #include "shared/os/files.h"
 #include "shared/protocol/api/methods/volumes.h"
 
@@ -45,8 +44,6 @@ private:
                 if (self && stream) {
                     (*stream)->setAutoCredit(false);
                     (self->*attach)(*stream);
-                } else if (self && rpc::isUnknownMethod(stream.error())) {
-                    self->finish(fail(code::unsupported, "an agent is too old to move volumes"));
                 } else if (self) {
                     self->finish(fail(stream.error()));
                 }
@@ -94,7 +91,7 @@ private:
     Done m_done;
 };
 
-/// 0 for the last pass, which is small and must not prolong the outage, and for an older agent.
+/// 0 for the last pass, which is small and must not prolong the outage.
 Task<qint64> measureSource(control::NodeLinks *links, Transfer transfer)
 {
     if (transfer.isLast)

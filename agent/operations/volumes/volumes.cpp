@@ -102,11 +102,12 @@ QString whyFull(const LocalVolume &row, bool hasImage, const VolumeUsage &usage)
 {
     if (row.usedBytes < 0)
         return {};
-    // An agent of 0.3 reports only the size of an image's files.
-    if (!hasImage || !usage.spacePercent)
-        return row.usedBytes > unitsOf(row.capacity) * (hasImage ? kFullPercent / 100.0 : 1)
+    if (!hasImage)
+        return row.usedBytes > unitsOf(row.capacity)
                    ? formatSize(row.usedBytes) + " of " + row.capacity + " used on " + row.nodeName
                    : QString();
+    if (!usage.spacePercent) // the report is from before its conversion
+        return {};
     const bool lacksInodes = usage.inodePercent > usage.spacePercent;
     const int percent = *(lacksInodes ? usage.inodePercent : usage.spacePercent);
     if (percent <= kFullPercent)

@@ -194,10 +194,10 @@ private:
         m_context.server = server.toString();
         m_server = std::make_unique<QObject>();
     }
-    /// With an older agent, the kubeconfig's lists remain.
+    /// After a failure, the kubeconfig's lists remain, and the next probe asks again.
     void learn(const Result<QCborMap> &reply)
     {
-        m_hasLearnt = reply || reply.error().code == code::unsupported;
+        m_hasLearnt = reply.has_value();
         if (!reply)
             return;
         m_link.hosts += reply->value("hosts").toVariant().toStringList();

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import sample_images
 from compose_sides import BothSidesCase
-from kube_case import IDLE, ApiError, KubeCase, container, manifest, pod
+from kube_case import IDLE, KubeCase, container, manifest, pod
 from qdtest import SOURCE, main, proves, wait_for
 
 # Prints what is allowed, and changes nothing. A path with a mount of its own is masked or read-only.
@@ -161,13 +161,6 @@ class UserNamespaces(KubeCase):
         self.cluster.start_node(1)
         await_run(2)
         self.assertEqual(self.shell("lasting", "stat -c %u /disk/a; grep -c 65536 /proc/self/uid_map"), ["0", "1"])
-
-    @proves()
-    def test_it_is_refused_while_a_node_would_ignore_it(self) -> None:
-        self.api.create(manifest("Node", "older", status={"runtimeHandlers": [{"name": "runc"}]}))
-        self.addCleanup(self.api.delete, "Node", "older")
-        with self.assertRaisesRegex(ApiError, "403 .*hostUsers: false, upgrade older"):
-            self.api.create(pod("early", hostUsers=False))
 
     @proves()
     def test_a_volume_that_cannot_be_mapped_is_named(self) -> None:

@@ -148,15 +148,6 @@ class Endpoints(KubeCase):
                          [200, 401, 401])
 
     @proves()
-    def test_an_old_api_server_keeps_tokens_in_its_format(self):
-        self.api.create({"kind": "Node", "metadata": {"name": "old", "annotations": {"quarterdeck/api-port": "6443"}}})
-        tokens = [self.token("login")]
-        self.api.delete("Node", "old")
-        tokens.append(self.token("login"))
-        self.assertEqual([json.loads(decoded(each.split(".")[0]))["alg"] for each in tokens], ["HS256", "ES256"])
-        self.assertEqual([self.bearer(each).request("GET", "/api").code for each in tokens], [200, 200])
-
-    @proves()
     def test_attach_ends_with_its_input(self):
         self.wait_ready("reader", seconds=90)
         for word in ("one", "two"):

@@ -14,41 +14,6 @@ namespace {
 
 constexpr qint64 kScaleDownWindowSeconds = 300;
 constexpr qint64 kScalingHistoryMs = 3'600'000;
-constexpr qsizetype kAveragedSamples = 8;
-constexpr qint64 kAveragedWindowMs = 120'000;
-
-/// A node of version 0.2 always measures half a second. The mean of several such samples stands in
-/// for a long one.
-QJsonArray withAveragedSamples(const QJsonArray &usage, ScalingHistory &history)
-{
-    const auto earlier = std::exchange(history.shortSamples, {});
-    QJsonArray result = usage;
-    for (qsizetype i = 0; i < usage.size(); ++i) {
-        QJsonObject item = usage[i].toObject();
-        if (windowMsOf(item) >= kMinCpuWindowMs)
-            continue;
-        const QString pod = stringAt(item, "metadata.name");
-        QList<QJsonObject> &samples = history.shortSamples[pod] = earlier.value(pod) << item;
-        if (samples.size() < kAveragedSamples)
-            continue;
-        QHash<QString, double> means;
-        for (const QJsonObject &sample : std::as_const(samples)) {
-            for (const QJsonObject &container : objectsAt(sample, "containers"))
-                means[stringAt(container, "name")] +=
-                    double(milliOf(valueAt(container, "usage.cpu"))) / kAveragedSamples;
-        }
-        samples.removeFirst();
-        QJsonArray containers;
-        for (QJsonObject container : objectsAt(item, "containers")) {
-            setAt(container, "usage.cpu", formatMilli(qint64(means[stringAt(container, "name")])));
-            containers.append(container);
-        }
-        setAt(item, "containers", containers);
-        setAt(item, "window", QStringLiteral("%1ms").arg(kAveragedWindowMs));
-        result[i] = item;
-    }
-    return result;
-}
 
 /// Applies the stabilization window and the policies of the change's direction.
 qint64 limitScaling(
@@ -193,8 +158,7 @@ Scaling decideScaling(
         qint64 wanted = current;
         if (target->selector)
             wanted = recommendReplicas(
-                json, {withAveragedSamples(measurements.usage, history), measurements.queried},
-                {activePodsOf(state, *target), current, nowMs});
+                json, measurements, {activePodsOf(state, *target), current, nowMs});
         else
             setCondition(
                 json,

@@ -10,8 +10,7 @@ namespace qd::kube::controllers {
 /// What a leader remembers about one autoscaler. Each entry has a time and a number of replicas.
 struct ScalingHistory {
     std::deque<std::pair<qint64, qint64>> recommendations;
-    std::deque<std::pair<qint64, qint64>> sizes;     ///< before each change
-    QHash<QString, QList<QJsonObject>> shortSamples; ///< consecutive PodMetrics, by pod name
+    std::deque<std::pair<qint64, qint64>> sizes; ///< before each change
 };
 
 struct Measurements {

@@ -93,17 +93,12 @@ Result<TokenKeys> tokenKeysOf(const QByteArray &authorityKeyPem)
         *pair};
 }
 
-Result<QByteArray>
-signToken(const TokenClaims &claims, const TokenKeys &keys, TokenAlgorithm algorithm)
+Result<QByteArray> signToken(const TokenClaims &claims, const TokenKeys &keys)
 {
-    const bool usesSecret = algorithm == TokenAlgorithm::Hs256;
-    QJsonObject header{{"alg", usesSecret ? "HS256" : "ES256"}, {"typ", "JWT"}};
-    if (!usesSecret)
-        header.insert(u"kid", keys.pair.publicKey().value(u"kid"));
+    const QJsonObject header{
+        {"alg", "ES256"}, {"typ", "JWT"}, {"kid", keys.pair.publicKey().value(u"kid")}};
     const QByteArray content = toCompactJson(header).toBase64(kJwtEncoding) + '.' +
                                toCompactJson(payloadOf(claims)).toBase64(kJwtEncoding);
-    if (usesSecret)
-        return content + '.' + hmac(content, keys.secret);
     QD_TRY_ASSIGN(signature, keys.pair.sign(content));
     return content + '.' + signature->toBase64(kJwtEncoding);
 }

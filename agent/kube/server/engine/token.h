@@ -5,7 +5,7 @@
 
 #include <QStringList>
 
-/// Service account tokens: JSON Web Tokens signed with ES256. Version 0.2 knows only HS256.
+/// Service account tokens: JSON Web Tokens signed with ES256.
 namespace qd::kube::server {
 
 inline constexpr qsizetype kMaxTokenBytes = 8192;
@@ -37,17 +37,14 @@ struct TokenClaims {
 };
 
 struct TokenKeys {
-    QByteArray secret; ///< for HS256
+    QByteArray secret; ///< verifies the HS256 tokens that releases up to 0.5 may have issued
     security::SigningKey pair;
 };
-enum class TokenAlgorithm { Es256, Hs256 };
 
 /// Derived from the CA's key, which every voter has. Replacing the CA invalidates all tokens.
 Result<TokenKeys> tokenKeysOf(const QByteArray &authorityKeyPem);
 
-Result<QByteArray> signToken(
-    const TokenClaims &claims, const TokenKeys &keys,
-    TokenAlgorithm algorithm = TokenAlgorithm::Es256);
+Result<QByteArray> signToken(const TokenClaims &claims, const TokenKeys &keys);
 /// Checks the signature, the period of validity, and that the token is for one of `audiences`. The
 /// result has only those audiences. Fails with 401.
 Result<TokenClaims> verifyToken(

@@ -131,8 +131,6 @@ void restartRun(Run &run, HostRolloutNode &node, const QString &cause, const QDa
 /// Why the node may miss updates; empty if its list is current.
 QString gapOf(const Survey &survey)
 {
-    if (!survey.update && survey.update.error().code == code::unsupported)
-        return QStringLiteral("Its agent is too old; upgrade it");
     if (!survey.update)
         return survey.update.error().text();
     return survey.update->reason;
@@ -228,8 +226,7 @@ void applySurvey(Run &run, const QList<Survey> &surveys, const QDateTime &now)
     for (const Survey &survey : surveys) {
         if (const QString gap = gapOf(survey); !gap.isEmpty()) {
             gaps.append(survey.nodeName + ": " + gap);
-            mayHeal |= survey.update ? survey.update->state == HostUpdate::State::Unknown
-                                     : survey.update.error().code != code::unsupported;
+            mayHeal |= !survey.update || survey.update->state == HostUpdate::State::Unknown;
         }
     }
     run.rollout.reason = firstOf(gaps, kMaxWarnedNodes, "; ");

@@ -261,7 +261,7 @@ private:
             converts ? sourceOf(group) : sideOf(group, requestOf(group).value_or(QString()));
         if (!side)
             return note(group, side.error().message);
-        // The record of an image would keep an agent of 0.2 from mounting the directory.
+        // The node must be able to mount an image before the volume is recorded as one.
         const bool isImage = converts && !kinds::isReplicated(*group.front());
         if (isImage) {
             const QString machineId = machineOf(*side);

@@ -114,7 +114,7 @@ private:
         // one whose template names its node, and so comes back at once; the switch ends those.
         bool isInUse = false;
         for (const ObjectPtr &pod : podsOf(m_state, volumes)) {
-            if (!m_input.isHoldObeyed || stringAt(pod->json, "status.phase") != u"Running")
+            if (stringAt(pod->json, "status.phase") != u"Running")
                 continue;
             const bool isLost = !reachableNode(m_state, pod->nodeName);
             if (!pod->deleting ||

@@ -71,8 +71,6 @@ struct ReplacementInput {
     Replacement record;
     bool isGuarded = false; ///< see Replacement::guardKey
     qint64 idleMs = 0;      ///< since the last plan that had `isBusy`
-    /// A scheduler of version 0.3 would replace a stopped pod at once, on the same data.
-    bool isHoldObeyed = true;
 };
 
 /// Carry out the members in their order, and none after one that fails.

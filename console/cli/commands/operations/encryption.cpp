@@ -106,9 +106,8 @@ QList<Applet> encryptionApplets()
     Applet enable;
     enable.words = QStringList{"encryption", "enable"};
     enable.summary = "Encrypt the secrets of an upgraded cluster.";
-    enable.details =
-        "Every voter must be upgraded first. This discards the store's event history,\n"
-        "and cannot be undone. New clusters encrypt their secrets from the start.";
+    enable.details = "This discards the store's event history, and cannot be undone.\n"
+                     "New clusters encrypt their secrets from the start.";
     enable.examples = QStringList{"qdctl encryption enable"};
     enable.exits = QStringList{
         "0 every reachable voter has finished", "3 not finished after 120 s; it continues"};

@@ -74,13 +74,11 @@ private Q_SLOTS:
         QCOMPARE(web.replicasAt(1200, "9"), 5);
     }
 
-    void shortSamplesCountOnlyByTheirMean()
+    void aShortSampleDoesNotCount()
     {
         ScaledWorkload web;
         web.window = "500ms";
-        for (int round = 0; round < 16; ++round)
-            QCOMPARE(web.replicasAt(15 * round, round % 4 == 0 ? "400m" : "0"), 4);
-        QCOMPARE(web.replicasAt(240, "800m"), 6);
+        QCOMPARE(web.replicasAt(0, "800m"), 4);
     }
 
     void theCpuTimeOfAStartIsIgnored()

@@ -273,19 +273,16 @@ private Q_SLOTS:
     void tokens()
     {
         const TokenKeys keys = tokenKeysOf("key").value();
-        for (const auto algorithm : {TokenAlgorithm::Es256, TokenAlgorithm::Hs256}) {
-            const QByteArray token = signToken(
-                                         {"a", "b", "uid", {kApiAudience}, 10, 20},
-                                         tokenKeysOf("key").value(), algorithm)
-                                         .value();
-            QCOMPARE(verifyToken(token, keys, 19).value().userName(), "system:serviceaccount:a:b");
-            QCOMPARE(statusOf(verifyToken(token, keys, 20)), 401);
-            QCOMPARE(statusOf(verifyToken(token, tokenKeysOf("other").value(), 19)), 401);
-            for (qsizetype at = 0; at < token.size(); ++at) {
-                QByteArray changed = token;
-                changed[at] = char(token[at] ^ 1);
-                QVERIFY(!verifyToken(changed, keys, 19) && !verifyToken(token.left(at), keys, 19));
-            }
+        const QByteArray token =
+            signToken({"a", "b", "uid", {kApiAudience}, 10, 20}, tokenKeysOf("key").value())
+                .value();
+        QCOMPARE(verifyToken(token, keys, 19).value().userName(), "system:serviceaccount:a:b");
+        QCOMPARE(statusOf(verifyToken(token, keys, 20)), 401);
+        QCOMPARE(statusOf(verifyToken(token, tokenKeysOf("other").value(), 19)), 401);
+        for (qsizetype at = 0; at < token.size(); ++at) {
+            QByteArray changed = token;
+            changed[at] = char(token[at] ^ 1);
+            QVERIFY(!verifyToken(changed, keys, 19) && !verifyToken(token.left(at), keys, 19));
         }
     }
 

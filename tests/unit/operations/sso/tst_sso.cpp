@@ -202,16 +202,6 @@ private Q_SLOTS:
         QVERIFY(!access::checkSession(peer, kNow - 100'000));
     }
 
-    void anOlderVoterPreventsSessions()
-    {
-        access::State state;
-        state.roster.members = {{1, "a", "node-1"}};
-        state.keys["k"] = {.kind = access::kNodeKind, .raftId = "1"};
-        QVERIFY(!access::requireSessionSupport(state));
-        state.keys["k"].limitsSessions = true;
-        QVERIFY(access::requireSessionSupport(state));
-    }
-
     void version1IsRead()
     {
         const QByteArray stored =

@@ -71,17 +71,6 @@ private Q_SLOTS:
         QCOMPARE(planReleases(cluster.state, {}).size(), 2);
     }
 
-    void besideAnOlderLeaderPodsStopOnlyAfterTheSwitch()
-    {
-        Restoring cluster;
-        const auto plan = [&cluster] {
-            return planReplacement(cluster.state, {"id", cluster.record, true, 0, false});
-        };
-        QVERIFY(plan().podsToStop.empty());
-        cluster.step();
-        QCOMPARE(plan().next.value().stage, Replacement::Switching);
-    }
-
     void displacedDataIsNeverRedundant()
     {
         for (const int variant : {0, 1, 2}) {
