@@ -47,6 +47,12 @@ class Writing(Case):
         site.script("feed.py", site.files)
         self.assertTrue(site.read()["releases"][0]["notes"])
 
+    def test_this_releases_minimum_is_the_oldest_that_the_programs_work_with(self) -> None:
+        version, = re.findall(r"project\(Quarterdeck VERSION (\S+)", Path(SOURCE, "CMakeLists.txt").read_text())
+        (major, minor), = re.findall(r"kOldestRelease\{(\d+), (\d+)\}", Path(SOURCE, "shared/base/release.h").read_text())
+        entry = json.loads(Path(SOURCE, "packaging/releases.json").read_text())[version]
+        self.assertEqual(entry["minimumVersion"], f"{major}.{minor}.0")
+
     def test_a_renewal_changes_only_the_dates_of_an_intact_feed(self) -> None:
         site = FeedSite(self)
         site.add("1.0.0")

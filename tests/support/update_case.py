@@ -2,6 +2,7 @@
 """Releases and slots of a LocalCluster, for the tests of updates."""
 import json
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -13,7 +14,7 @@ from qdtest import SOURCE, Case, program, wait_for
 sys.path.append(os.path.join(SOURCE, "tools"))
 import release  # noqa: E402
 
-BUILT_IN_VERSION = "0.5.0"
+BUILT_IN_VERSION = re.findall(r"project\(Quarterdeck VERSION (\S+)", Path(SOURCE, "CMakeLists.txt").read_text())[0]
 USR_A, USR_B = 3, 4
 
 

@@ -79,11 +79,9 @@ Task<> surveyRequirements(Client &client, Plan &plan)
     plan.ranges.removeAll(QString());
     plan.encryptsPods = overlay[u"Backend"][u"Type"].toString() == u"wireguard";
 
-    const auto running = co_await send(client, api::kNodeVersions);
-    if (!running && running.error().code != code::notFound) // otherwise the agent is too old
-        co_return fail(running.error());
+    QD_CO_TRY_ASSIGN(running, co_await send(client, api::kNodeVersions));
     plan.versions.clear();
-    for (const api::NodeVersions &each : running ? running->items : QList<api::NodeVersions>()) {
+    for (const api::NodeVersions &each : running->items) {
         const auto node = plan.findNode(each.nodeId);
         if (node && node->isVoter() && !each.agent.isEmpty())
             plan.versions << each.agent;
@@ -99,11 +97,8 @@ Task<> survey(Client &client, Plan &plan)
     QD_CO_TRY_ASSIGN(nodes, co_await send(client, api::kNodeList));
     plan.nodes = nodes->items;
     plan.nodes.removeIf([](const Node &node) { return node.role == Node::Role::Proxy; });
-    const auto book = co_await send(client, api::kNodeAddresses);
-    if (book)
-        plan.addressBook = book->items;
-    else if (isTransient(book.error())) // otherwise the agent is too old
-        co_return fail(book.error());
+    QD_CO_TRY_ASSIGN(book, co_await send(client, api::kNodeAddresses));
+    plan.addressBook = book->items;
     plan.clusterId =
         client.welcome().value(QLatin1String("cluster"))[QLatin1String("id")].toString();
     if (plan.request.action == Action::Replace || plan.request.action == Action::Reset) {
@@ -218,10 +213,7 @@ Task<> removeNode(Client &client, Node node)
 Task<> reportWiped(Client &client, QString nodeId)
 {
     const api::NodeId request{nodeId};
-    const auto reported = co_await send(client, api::kAccessWiped, request);
-    if (!reported && reported.error().code == code::notFound) // an older agent gives no advice
-        co_return {};
-    co_return reported;
+    co_return co_await send(client, api::kAccessWiped, request);
 }
 
 Task<QList<HealthProblem>> readProblems(Client &client)
@@ -241,6 +233,12 @@ Task<QStringList> readPendingVolumes(Client &client)
         "These volumes still await their data; see the backup status: " +
         status->pendingVolumes.join(", ")};
     co_return status->error.isEmpty() ? warnings : warnings << status->error;
+}
+
+Task<> requireRollingUpgrade(Client &client, Plan plan)
+{
+    QD_CO_TRY_ASSIGN(running, co_await send(client, api::kNodeVersions));
+    co_return plan.requireRollingUpgrade(running->items);
 }
 
 Task<> requireVersion(Client &client, QString nodeId, QString version)

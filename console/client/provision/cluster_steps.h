@@ -27,6 +27,8 @@ Task<> reportWiped(session::Client &client, QString nodeId);
 Task<QList<HealthProblem>> readProblems(session::Client &client);
 /// Warnings about the volumes that a restored cluster has yet to fill.
 Task<QStringList> readPendingVolumes(session::Client &client);
+/// See Plan::requireRollingUpgrade().
+Task<> requireRollingUpgrade(session::Client &client, Plan plan);
 Task<> requireVersion(session::Client &client, QString nodeId, QString version);
 /// Waits until the node runs `version` and healthGate() has passed for some seconds.
 Task<>

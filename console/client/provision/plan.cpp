@@ -4,6 +4,7 @@
 #include "console/client/provision/network.h"
 #include "console/client/ssh/client_config.h"
 #include "shared/base/invalid.h"
+#include "shared/base/release.h"
 #include "shared/base/visible.h"
 #include "shared/protocol/api/backup_target.h"
 
@@ -283,6 +284,24 @@ Result<QStringList> Plan::reviewVersion(const QString &version) const
         return invalid(
             difference + ". Specify newer packages, or accept these by naming their version");
     return QStringList{difference};
+}
+
+Result<void> Plan::requireRollingUpgrade(const QList<api::NodeVersions> &running) const
+{
+    if (!request.version.isEmpty() && releaseOf(request.version) <= kOldestRelease)
+        return {};
+
+    QStringList names;
+    for (const api::NodeVersions &each : running) {
+        const auto node = findNode(each.nodeId);
+        if (node && releaseOf(each.agent) < kOldestRelease)
+            names << node->name;
+    }
+    if (names.isEmpty())
+        return {};
+    return invalid(QStringLiteral("Cannot upgrade one node at a time, because these run a release "
+                                  "before %1: %2. %3")
+                       .arg(kOldestRelease.toString(), names.join(", "), adviceForOldRelease()));
 }
 
 Result<QStringList> Plan::review(const Machine &machine) const

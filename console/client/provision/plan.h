@@ -4,6 +4,7 @@
 #include "shared/base/result.h"
 #include "shared/protocol/api/methods/backup.h"
 #include "shared/protocol/api/methods/outside.h"
+#include "shared/protocol/api/methods/versions.h"
 #include "shared/protocol/model/health_problem.h"
 #include "shared/protocol/model/node.h"
 #include "shared/protocol/model/volume.h"
@@ -116,10 +117,10 @@ struct Plan {
     QList<Node> nodes;
     QList<LocalVolume> volumes;
     bool usesBundledArchives = false; ///< the console has some, and the request names no source
-    QList<api::NodeAddresses> addressBook; ///< of `nodes`; empty if the agent is too old
+    QList<api::NodeAddresses> addressBook; ///< of `nodes`
     Network network;
     QStringList ranges;        ///< of an existing cluster's pods, if it has any, and its Services
-    QStringList versions;      ///< of its voters' agents; empty if they are too old to report them
+    QStringList versions;      ///< of its voters' agents
     bool encryptsPods = false; ///< the pod network uses WireGuard, or will
 
     bool needsWireGuard() const { return network.usesMesh || encryptsPods; }
@@ -137,6 +138,9 @@ struct Plan {
     Result<QStringList> review(const Machine &machine) const;
     /// Compares the version that a new machine gets with the cluster's. Returns the warnings.
     Result<QStringList> reviewVersion(const QString &version) const;
+    /// Fails if a node runs a release before kOldestRelease, unless the request names a version
+    /// that can run beside it. Force does not override it. Nodes that are down do not count.
+    Result<void> requireRollingUpgrade(const QList<api::NodeVersions> &running) const;
     /// Fails if volumes are on the node, unless the request is forced.
     Result<void> requireNoVolumes(const QString &nodeName) const;
 };

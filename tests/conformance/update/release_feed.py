@@ -49,7 +49,7 @@ class ReleaseFeed(UpdateCase):
 
     @proves()
     def test_1_a_new_version_is_shown_once_a_feed_is_named(self) -> None:
-        self.site.add("0.5.0")
+        self.site.add("0.6.0")
         self.assertEqual(self.feed()["state"], "Off")
         self.assertIn("name its URL", self.cluster.ctl("release", "feed", "--check", check=False).stderr)
         self.assertEqual(self.site.requests, [])
@@ -57,31 +57,31 @@ class ReleaseFeed(UpdateCase):
         self.assertEqual(self.name_feed()["state"], "UpToDate")
         self.assertEqual(self.site.requests, ["/feed.json", "/feed.json.sig"])
 
-        self.site.add("0.5.1", "Fixes \x1b[2Jrunc\nUpdates  none")
+        self.site.add("0.6.1", "Fixes \x1b[2Jrunc\nUpdates  none")
         self.assertEqual(self.feed("--url", f"{self.site.base}/latest/feed.json")["state"], "Available")
         text = self.cluster.ctl("release", "feed").stdout
         self.assertIn("\n    Fixes \\x1b[2Jrunc\n    Updates  none\n", text)
-        self.await_health(available="Quarterdeck 0.5.1 is available")
+        self.await_health(available="Quarterdeck 0.6.1 is available")
         self.assertEqual(json.loads(self.cluster.ctl("release", "list", "--json").stdout)["items"], [])
         self.assertEqual(self.feed("--remove")["state"], "Off")
         self.await_health()
 
     @proves()
     def test_2_a_forged_expired_or_older_feed_is_refused(self) -> None:
-        self.site.add("0.5.1")
+        self.site.add("0.6.1")
         older = self.site.read()
         self.site.script("feed.py", "--renew", self.site.files)
         good = self.site.read()
         self.assertEqual(self.name_feed()["state"], "Available")
 
-        self.site.feed.write_text(self.site.feed.read_text().replace("0.5.1", "0.5.2"))
+        self.site.feed.write_text(self.site.feed.read_text().replace("0.6.1", "0.6.2"))
         self.assert_unknown("not signed with the trusted key", "--follow", "alpha")
         self.await_health(unknown="not signed with the trusted key")
         # A signed message is no signature of the file beside it.
         self.site.script("sign.sh", "--sign", "--output", f"{self.site.feed}.sig", self.site.key)
         self.assert_unknown("not signed with the trusted key")
         other = FeedSite(self)
-        other.add("0.5.2")
+        other.add("0.6.2")
         self.assert_unknown("not signed with the trusted key", "--url", other.url)
         self.site.sign(older)
         self.assert_unknown("is older than", "--url", self.site.url)
@@ -97,31 +97,31 @@ class ReleaseFeed(UpdateCase):
         status = self.feed("--check")
         self.assertEqual(status["state"], "Available")
         self.assertIn("HTTP status 404", status["reason"])
-        self.await_health(available="0.5.1")
+        self.await_health(available="0.6.1")
 
     @proves()
     def test_3_a_channel_follows_up_to_a_step_and_never_repeats_a_version(self) -> None:
-        self.site.add("0.5.1")
+        self.site.add("0.6.1")
         self.name_feed("--follow", "beta")
-        wait_for(lambda: self.offered("beta") == "0.5.1", 60, "the first version")
-        self.cluster.ctl("release", "withdraw", "0.5.1")
+        wait_for(lambda: self.offered("beta") == "0.6.1", 60, "the first version")
+        self.cluster.ctl("release", "withdraw", "0.6.1")
         self.assertIn("published before", self.feed("--check")["holdReason"])
-        self.cluster.ctl("release", "remove", "0.5.1")
+        self.cluster.ctl("release", "remove", "0.6.1")
         self.assertIn("published before", self.feed("--check")["holdReason"])
         self.assertEqual(self.offered("beta"), "")
 
-        self.site.add("0.5.2")
-        self.site.add("0.6.0", needs_admin=True)
-        self.site.add("0.6.1")
+        self.site.add("0.6.2")
+        self.site.add("0.7.0", needs_admin=True)
+        self.site.add("0.7.1")
         self.feed("--check")
-        wait_for(lambda: self.offered("beta") == "0.5.2", 60, "the last version before the step")
-        self.assertIn("0.6.0 needs an admin", self.feed()["holdReason"])
+        wait_for(lambda: self.offered("beta") == "0.6.2", 60, "the last version before the step")
+        self.assertIn("0.7.0 needs an admin", self.feed()["holdReason"])
 
     @proves()
     def test_4_the_next_leader_refuses_an_older_feed_and_waits_for_the_lost_node(self) -> None:
-        self.site.add("0.5.3")
+        self.site.add("0.6.3")
         older = self.site.read()
-        self.site.add("0.5.4")
+        self.site.add("0.6.4")
         good = self.site.read()
         self.assertEqual(self.name_feed()["state"], "Available")
         lease = json.loads(get(self.cluster.endpoint(1), "/_coreos.com/fleet/lease/engine-leader"))
@@ -138,7 +138,7 @@ class ReleaseFeed(UpdateCase):
         self.site.sign(good)
         self.assertIn(f"version of {leader} is unknown", self.feed("--follow", "alpha")["holdReason"])
         self.cluster.start_node(int(leader.removeprefix("node-")))
-        wait_for(lambda: self.offered("alpha") == "0.5.4", 90, "the version")
+        wait_for(lambda: self.offered("alpha") == "0.6.4", 90, "the version")
 
 
 if __name__ == "__main__":

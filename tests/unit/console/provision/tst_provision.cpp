@@ -186,7 +186,7 @@ struct FakeCluster : session::Client {
         const QMap<QString, QCborMap> replies{
             {"node.list", api::toMap(api::Listing<Node>{1, {node}})},
             {"node.versions",
-             api::toMap(api::Items<api::NodeVersions>{{api::NodeVersions{node.id}}})},
+             api::toMap(api::Items<api::NodeVersions>{{api::NodeVersions{node.id, "0.5.0"}}})},
             {"cluster.health", api::toMap(health)}};
         return QtFuture::makeReadyFuture(Result<QCborMap>(replies.value(method)));
     }
@@ -417,7 +417,7 @@ private Q_SLOTS:
 
     void aResumedUpgradeWaitsForTheProblemThatStoppedIt()
     {
-        FakeMachines fake{.identity = "voter={\"clusterId\": \"c\"}"};
+        FakeMachines fake{.identity = "archive=0.5.0\nvoter={\"clusterId\": \"c\"}"};
         FakeCluster cluster;
         Run run({Action::Upgrade, {"1"}}, fake.environment(), &cluster);
         const TaskHandle first = run.apply().spawn(&run, ignore);
@@ -430,6 +430,22 @@ private Q_SLOTS:
         QTRY_VERIFY_WITH_TIMEOUT(cluster.healthChecks > 13 || !resumed.isRunning(), 60000);
         QCOMPARE(run.plan().machines[0].step, "Checking health");
         resumed.cancel();
+    }
+
+    void aRollingUpgradeNeedsEveryNodeAtTheOldestRelease()
+    {
+        Plan plan = threeVoters(Action::Upgrade, {member(1)});
+        plan.request.force = true;
+        QList<api::NodeVersions> running{
+            {plan.nodes[0].id, "0.6.0"}, {plan.nodes[1].id, "0.5.0+git2"}, {"no node", ""}};
+        QVERIFY(plan.requireRollingUpgrade(running));
+
+        running.append({plan.nodes[2].id, "0.4.0+git9"});
+        const auto refused = plan.requireRollingUpgrade(running);
+        QVERIFY(!refused);
+        QVERIFY(refused.error().message.contains("node-3. Upgrade every node to 0.5 first"));
+        plan.request.version = "0.5.0+git2";
+        QVERIFY(plan.requireRollingUpgrade(running));
     }
 
     void anUpgradeWarnsIfTheBundledArchivesDoNotApply()
