@@ -1,2 +1,2 @@
 qd_library(qd_kube_server LINKS qd_kube_server_engine qd_kube_core qd_kube_registry qd_kube_schema qd_kube_stats qd_kube_streams_engine
-    qd_control qd_http qd_planning qd_rpc qd_security qd_upgrade)
+    qd_control qd_http qd_rpc qd_security qd_upgrade)

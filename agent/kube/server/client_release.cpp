@@ -9,11 +9,11 @@
 // Such a client also deploys by writing objects itself, so the rule covers all objects.
 #include "agent/kube/server/client_release.h"
 
+#include "agent/kube/core/system_namespace.h"
 #include "agent/kube/server/engine/options.h"
 #include "shared/base/release.h"
 #include "shared/formats/kube/status.h"
 #include "shared/net/http/site_guard.h"
-#include "shared/protocol/upgrade/history.h"
 
 namespace qd::kube::server {
 namespace {
@@ -54,8 +54,7 @@ Task<> checkClientRelease(Cache &cache, CallPtr call, QStringList path)
 
     if (release >= kOldestRelease) {
         QD_CO_TRY(co_await syncCache(cache));
-        const ObjectPtr system = cache.state().find({Kind::Namespace, {}, "kube-system"});
-        if (!upgrade::historyOf(system ? system->json : QJsonObject()).isMigrated())
+        if (!upgradeHistoryOf(cache.state()).isMigrated())
             co_return {};
     }
     // After 403, 404, 405 or 413, an older client would try to run the order itself.

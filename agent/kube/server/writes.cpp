@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/kube/core/application_records.h"
 #include "agent/kube/schema/schema.h"
 #include "agent/kube/server/action_review.h"
 #include "agent/kube/server/engine/aliases.h"
@@ -9,8 +8,6 @@
 #include "agent/kube/server/versioned_filter.h"
 #include "shared/async/run_all.h"
 #include "shared/formats/kube/status.h"
-#include "shared/protocol/planning/earlier_clients.h"
-#include "shared/protocol/planning/history.h"
 
 namespace qd::kube::server {
 namespace {
@@ -102,47 +99,14 @@ Task<Written> patchObject(const Context &context, CallPtr call, WriteOptions opt
     co_return written;
 }
 
-/// The clients of 0.2 never send an order, and those of 0.3 not always.
-Result<void> checkEarlierRevision(const State &state, const Call &call, const QJsonObject &object)
-{
-    const QByteArray agent = call.header("User-Agent");
-    if ((!agent.startsWith("quarterdeck/0.2.") && !agent.startsWith("quarterdeck/0.3.")) ||
-        !isApplicationRevision(*makeObject(call.route.resource->kind, object, 0)))
-        return {};
-    QD_TRY_ASSIGN(given, deploy::decodeRevision(object));
-    const QString &name = given->application.name;
-    QList<ObjectPtr> secrets = revisionSecretsOf(state, call.route.ns, name);
-    const Key kept{Kind::Secret, call.route.ns, deploy::keptRecordName(name)};
-    if (secrets.isEmpty() && state.find(kept))
-        secrets += state.find(kept);
-
-    QList<deploy::Revision> history;
-    for (const ObjectPtr &secret : std::as_const(secrets)) {
-        if (auto revision = deploy::decodeRevision(secret->json)) { // it replaces a damaged one
-            revision->application.name = name;
-            history += *revision;
-        }
-    }
-    const auto checked = deploy::checkDropsNothing(given->application, history);
-    if (!checked)
-        return fail(forbiddenError(call.route.key(), checked.error().text()));
-    return {};
-}
-
 Task<Written> putObject(const Context &context, CallPtr call, WriteOptions options)
 {
     QD_CO_TRY_ASSIGN(object, decodeObject(*call));
     QD_CO_TRY_ASSIGN(content, inStoredForm(context.state(), call->route, *object));
     const Kind kind = call->route.resource->kind;
     call->route.name = stringAt(*object, "metadata.name");
-    if (call->route.verb != Verb::Create) {
-        QJsonObject updated = content->toObject();
-        if (const ObjectPtr stored = context.state().find(call->route.key());
-            stored && isApplicationRevision(*stored))
-            updated = deploy::completeAmendment(updated, stored->json);
-        co_return co_await context.api.update(kind, updated, options);
-    }
-    QD_CO_TRY(checkEarlierRevision(context.state(), *call, content->toObject()));
+    if (call->route.verb != Verb::Create)
+        co_return co_await context.api.update(kind, content->toObject(), options);
     co_return co_await context.api.create(kind, content->toObject(), options);
 }
 

@@ -248,8 +248,6 @@ Task<deploy::ImagePins> AgentTarget::pull(deploy::ImageNeed need)
         co_return fail(code::unsupported, "no node can run " + deploy::nameOf(need.workload));
     const ObjectPtr firstNode = nodes.takeFirst();
     const auto first = co_await pullOn(firstNode);
-    if (!first && first.error().code == code::unsupported)
-        co_return fail(code::unsupported, "the agent of " + firstNode->key.name + " is too old");
     if (!first)
         co_return fail(finalUnlessLost(first.error()));
     if (need.restarts || !isSameImage(first->pin, need.previous)) {
@@ -261,8 +259,7 @@ Task<deploy::ImagePins> AgentTarget::pull(deploy::ImageNeed need)
         auto all = runAll(std::move(pulls));
         const auto results = co_await all;
         for (qsizetype index = 0; index < nodes.size(); ++index) {
-            if (const auto &each = results->at(index);
-                !each && each.error().code != code::unsupported)
+            if (const auto &each = results->at(index); !each)
                 co_return fail(finalUnlessLost(each.error().during(nodes[index]->key.name)));
         }
     }

@@ -29,10 +29,11 @@ protected:
 private:
     Task<api::PinReply> pull(api::PinRequest request)
     {
+        // A voter of 0.5 sends an empty request for `orderVersion` before it accepts an order.
         if (request.image.isEmpty() || !m_context.images)
             co_return api::PinReply{.orderVersion = deploy::kUpgradeOrderVersion};
         const auto pins = co_await m_context.images->resolve(request);
-        if (!pins && pins.error().code == code::unsupported) // that would mean an older agent
+        if (!pins && pins.error().code == code::unsupported) // the leader would skip the pull
             co_return fail(code::badInput, pins.error().text());
         co_return pins;
     }

@@ -2,10 +2,9 @@
 #include "agent/operations/deployments/service.h"
 
 #include "agent/cluster/control/event_sink.h"
-#include "agent/cluster/control/peers.h"
 #include "agent/fleet/service.h"
 #include "agent/kube/core/application_records.h"
-#include "agent/kube/core/cluster_switches.h"
+#include "agent/kube/core/system_namespace.h"
 #include "agent/kube/server/engine/forwarding.h"
 #include "agent/operations/deployments/agent_target.h"
 #include "agent/operations/deployments/node_service.h"
@@ -18,7 +17,6 @@
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/health/problems.h"
 #include "shared/protocol/planning/command.h"
-#include "shared/protocol/planning/earlier_clients.h"
 #include "shared/protocol/planning/planner.h"
 
 namespace qd::deployments {
@@ -35,8 +33,6 @@ constexpr qint64 kReportedMs = 86'400'000;
 constexpr qsizetype kMaxRecordsPerNamespace = 200;
 constexpr qsizetype kMaxRunningPerNamespace = 20;
 constexpr qint64 kResumeGraceMs = 120'000;
-constexpr qsizetype kMaxNotes = 100;
-constexpr int kProbeMs = 2'000;
 constexpr int kMaxWaitMs = 1'000;
 /// For a client that has lost its connection to read the outcome of a command.
 constexpr qint64 kCommandKeptSeconds = 300;
@@ -95,6 +91,15 @@ Error withOwnCode(const Error &error)
         return error;
     return kube::statusError(
         kube::httpCodeOf(error), "Refused", error.text(), {{"code", error.code}});
+}
+
+/// Only for clients of 0.5, which deploy until the migration. One that may not read kube-system
+/// takes these two switches from the status. Delete this when kOldestRelease passes 0.5.
+QJsonObject switchesForRelease05(const upgrade::History &history)
+{
+    return {
+        {"seamlessUpdates", !history.awaits(upgrade::Rule::SeamlessUpdates)},
+        {"isolation", !history.awaits(upgrade::Rule::NetworkIsolation)}};
 }
 
 /// What a voter adds: the requests of users, and on the leader, the steps.
@@ -191,9 +196,7 @@ private:
     statusOf(const Applicant &from, const QString &recordName, bool withPast) const
     {
         const kube::State &state = m_context.kubernetes.state();
-        QJsonObject status{
-            {"seamlessUpdates", kube::isSwitchedOn(state, "seamless-updates")},
-            {"isolation", kube::isSwitchedOn(state, "network-isolation")}};
+        QJsonObject status = switchesForRelease05(kube::upgradeHistoryOf(state));
         QJsonArray items;
         for (const auto &[name, record] : m_records.all().asKeyValueRange()) {
             Deployment each = record.run.deployment;
@@ -324,9 +327,8 @@ private:
         co_return !marked && marked.error().code == code::notFound ? Result<void>() : marked;
     }
 
-    /// The newest version of orders that all voters can run. Fails with code::unsupported if the
-    /// client has to run it.
-    Task<int> checkSupport(Applicant from, bool isCommand)
+    /// Fails with code::unsupported if the client has to run the order.
+    Result<void> checkCanRun(const Applicant &from, bool isCommand) const
     {
         qsizetype stored = 0;
         qsizetype running = 0;
@@ -339,22 +341,8 @@ private:
         if (stored >= kMaxRecordsPerNamespace || running >= kMaxRunningPerNamespace ||
             !m_context.fleet.podHold().isEmpty() || !permit(from, "create", "pods") ||
             !permit(from, "get", "serviceaccounts"))
-            co_return fail(code::unsupported, "The cluster cannot run this deployment");
-
-        int version = deploy::kUpgradeOrderVersion;
-        const control::NodeLookup nodes(m_context.agent);
-        const QStringList voters = control::votingPeersOf(nodes);
-        for (const QString &voter : voters) { // any may become the leader
-            auto probe = control::callPeer(nodes, voter, api::kNodeDeploymentPull, {}, kProbeMs);
-            const auto reply = co_await probe;
-            if (reply)
-                version = std::min(version, reply->orderVersion);
-            else if (reply.error().code == code::unsupported)
-                version = 0;
-        }
-        if (version < (isCommand ? deploy::kOrderVersion : 1))
-            co_return fail(code::unsupported, "A voter is too old to run deployments");
-        co_return version;
+            return fail(code::unsupported, "The cluster cannot run this deployment");
+        return {};
     }
 
     bool isAggregated(const QString &apiVersion) const
@@ -407,24 +395,18 @@ private:
         co_return co_await m_context.kubernetes.cache.sync();
     }
 
-    Task<> beginDeployment(Applicant from, deploy::Order given)
+    Task<> beginDeployment(Applicant from, deploy::Order order)
     {
-        QD_CO_TRY_ASSIGN(version, co_await checkSupport(from, false));
+        QD_CO_TRY(checkCanRun(from, false));
         QD_CO_TRY(co_await awaitTurn(from, false));
-        AgentTarget target(setupForPlanning(from));
-        auto order = co_await deploy::completeOrder(&target, given);
-        QD_CO_TRY(order);
-        if (*version < given.version)
-            co_return fail(code::unsupported, "A voter is too old to check or upgrade a database");
-        order->version = std::max(given.version, std::min(*version, deploy::kOrderVersion));
-
-        QD_CO_TRY(co_await accept(from, *order, order->plan.warnings));
+        order.version = std::max(order.version, deploy::kOrderVersion);
+        QD_CO_TRY(co_await accept(from, order));
         co_return {};
     }
 
     Task<Accepted> beginCommand(Applicant from, deploy::Command command)
     {
-        QD_CO_TRY(co_await checkSupport(from, true));
+        QD_CO_TRY(checkCanRun(from, true));
         for (const deploy::ObjectName &each : std::as_const(command.objects)) {
             if (isAggregated(each.apiVersion))
                 co_return fail(code::unsupported, "The cluster cannot run this command");
@@ -446,13 +428,13 @@ private:
         }
         if (order->mode == deploy::Order::Script && order->script.isEmpty())
             co_return accepted;
-        QD_CO_TRY_ASSIGN(name, co_await accept(from, *order, QStringList()));
+        QD_CO_TRY_ASSIGN(name, co_await accept(from, *order));
         accepted.record = *name;
         co_return accepted;
     }
 
     /// Stores the order, and then the record that makes the leader run it. Returns that one's name.
-    Task<QString> accept(Applicant from, deploy::Order order, QStringList notes)
+    Task<QString> accept(Applicant from, deploy::Order order)
     {
         for (const deploy::Change &each : std::as_const(order.plan.changes)) {
             if (isAggregated(kube::stringAt(each.object, "apiVersion")))
@@ -483,7 +465,6 @@ private:
                 record.run.pulled = pulled;
                 record.run.deployment.author = from.user.name;
                 record.run.deployment.isInCluster = true;
-                record.run.deployment.notes = notes.mid(0, kMaxNotes);
                 return {};
             },
             name);

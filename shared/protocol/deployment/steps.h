@@ -8,9 +8,9 @@
 namespace qd::deploy {
 
 inline constexpr qsizetype kMaxOrderBytes = 3'000'000;
-/// 1 is that of the releases 0.3 and 0.4, in which clients still send deployments.
+/// Clients send a deployment as version 1, and the releases 0.3 and 0.4 also stored it so.
 inline constexpr int kOrderVersion = 2;
-/// Only of an order that upgrades a database, which an earlier agent would run without the upgrade.
+/// Only of an order that checks or upgrades a database's major version.
 inline constexpr int kUpgradeOrderVersion = 3;
 
 /// Each can be repeated.

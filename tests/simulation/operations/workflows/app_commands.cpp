@@ -118,33 +118,6 @@ Task<> up(User *user, QString variant)
     co_return co_await execute(user, *proposal, variant == u"backup");
 }
 
-/// A client of 0.4 neither reads nor writes the remembered restrictions and the renames.
-Task<> upWithPartialRecord(User *user, QString variant)
-{
-    auto opened = co_await openDraft(user);
-    QD_CO_TRY(opened);
-    opened->stored.restrictions = opened->definition.restrictions = {};
-    QD_CO_TRY_ASSIGN(draft, co_await withText(user, *opened, edit(user, variant)));
-    auto proposal = co_await definition::propose(clientOf(user), *draft);
-    QD_CO_TRY(proposal);
-    for (const char *path : {"definition.restrictions", "definition.renames"})
-        kube::removeAt(proposal->plan.application.input, path);
-    co_return co_await execute(user, *proposal);
-}
-
-/// A client of 0.3 deploys only what the converter yields.
-Task<> upWithoutRecord(User *user, QString variant)
-{
-    const QString text = edit(user, variant);
-    const Draft blank{{"blog", "blog"}, {"blog", "blog"}};
-    QD_CO_TRY_ASSIGN(draft, co_await withText(user, blank, text));
-    const deploy::Application app{
-        "blog", "blog", "compose", draft->project->objects, {{"compose", text}}};
-    QD_CO_TRY_ASSIGN(plan, co_await deploy::plan(clientOf(user), app));
-    const definition::Proposal proposal{*plan, definition::summarize(plan->changes)};
-    co_return co_await execute(user, proposal);
-}
-
 /// As definition::readBundle(), without its files.
 Task<> import(User *user, QString)
 {
@@ -479,8 +452,6 @@ const QList<CommandKind> &commandKinds()
     using U = const User &;
     static const QList<CommandKind> all{
         {"up", 5, editsOf, up},
-        {"up-0.4", 2, editsOf, upWithPartialRecord},
-        {"up-0.3", 2, editsOf, upWithoutRecord},
         {"import", 2, [](U user) { return when(user.exported.has_value()); }, import},
         {"env", 2,
          [](U user) {

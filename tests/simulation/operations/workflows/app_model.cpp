@@ -225,8 +225,7 @@ void Model::checkCommand(const Promise &promise, const View &before, const View 
         else if (m_private.value(host).intersects({tokens.begin(), tokens.end()}))
             broken(4, host + " serves data without the password that it had");
     }
-    // The plan of an earlier client cannot name the settings that the cluster adds to it.
-    if (promise.plan && promise.output.filter("settings that this client does not know").isEmpty())
+    if (promise.plan)
         checkPlan(*promise.plan, before, after);
 }
 
