@@ -12,11 +12,12 @@ using deploy::DataCopy;
 using deploy::DataPoint;
 using deploy::Deployment;
 
-/// For a cluster whose voters cannot run commands yet. It restores through their control methods.
-class EarlierCluster final : public deploy::ClientTarget {
+/// Runs a command that the cluster has declined, as it does while it holds its pods after a
+/// restore. It restores data through the control methods.
+class RestoringTarget final : public deploy::ClientTarget {
 public:
     /// The request must outlive it.
-    explicit EarlierCluster(const applications::Target &request)
+    explicit RestoringTarget(const applications::Target &request)
         : ClientTarget(request.client, request.ns)
         , m_request(request)
     {
@@ -26,7 +27,8 @@ public:
     {
         if (data.kind != deploy::data::kBackup)
             co_return require(
-                data.kind == deploy::data::kDisplaced, "Upgrade the cluster to restore this");
+                data.kind == deploy::data::kDisplaced,
+                "Only the cluster can restore this data, and it cannot run the command now");
         QD_CO_TRY_ASSIGN(backups, co_await readBackups(&m_request));
         if (std::ranges::count(*backups, data.id, &Backup::id) == 0)
             co_return fail(code::notFound, "The backup " + data.id + " no longer exists");
@@ -101,7 +103,7 @@ deploy::Command commandFor(const Target &target, const QString &action, const Ob
 
 Task<Deployment> carryOut(Target *target, deploy::Command command)
 {
-    EarlierCluster here(*target);
+    RestoringTarget here(*target);
     const deploy::Application application{target->ns, target->name};
     auto running = followUnlessDetached(
         target, std::bind_front(deploy::runCommand, &here, application, command));

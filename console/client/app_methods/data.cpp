@@ -53,11 +53,7 @@ Task<QList<TrashEntry>> readDeleted(Target *target)
     const QStringList namespaces = target->namespaces();
     for (const QString &ns : namespaces) {
         const api::AppName scope{ns};
-        auto entries = co_await target->call(api::kAppDeleted, scope);
-        // An agent of version 0.3 lists only one namespace.
-        if (ns.isEmpty() && (!entries || entries->items.isEmpty()))
-            entries = co_await target->call(api::kTrashList);
-        QD_CO_TRY(entries);
+        QD_CO_TRY_ASSIGN(entries, co_await target->call(api::kAppDeleted, scope));
         found += entries->items;
     }
     found.removeIf([](const TrashEntry &entry) { return entry.kind != u"application"; });

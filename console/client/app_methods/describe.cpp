@@ -277,7 +277,7 @@ Task<> readGroups(Target *target)
     Grouping &grouping = target->grouping;
     grouping.nodeAddress =
         target->orWarn(co_await target->call(api::kNodeList)).items.value(0).address;
-    if (const auto book = co_await target->call(api::kNodeAddresses)) // older agents have none
+    if (const auto book = co_await target->call(api::kNodeAddresses)) // not for invited users
         grouping.addressBook = book->items;
     for (const QString &kind : kinds) {
         QD_CO_TRY_ASSIGN(objects, co_await listKind(target, kind, QString()));

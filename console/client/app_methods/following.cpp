@@ -115,7 +115,7 @@ Response follow(Target *target, FollowRequest request)
     if (!request.wait)
         co_return reply;
     const auto runs = target->orWarn(co_await readTask(target, kGitTask)).runs;
-    if (runs.isEmpty()) { // as from an agent of version 0.3
+    if (runs.isEmpty()) { // the task could not be read
         target->warnings += "The first result is unknown; see qdctl app show " + target->key();
         co_return reply;
     }

@@ -14,7 +14,7 @@ namespace qd::applications {
 enum Health { Idle, Healthy, Progressing, Degraded, Failing };
 
 Health healthOf(const QJsonObject &object, const deploy::Status &status);
-/// What stands in for the agent's state with an older agent, or with another Kubernetes.
+/// What stands in for the agent's state with another Kubernetes.
 ObjectState::State stateFor(Health health);
 QString ingressUrl(const IngressSettings &ingress, const QString &host, bool isTls);
 

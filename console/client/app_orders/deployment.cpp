@@ -76,7 +76,7 @@ Task<Deployment> runHere(ClientTarget *target, Order order, Observer observer)
     return target->execute(order, run, std::move(observer));
 }
 
-/// Neither a client nor an agent of an earlier release can keep a database's major version.
+/// Only the cluster can read a database's major version, so a client must not run such an order.
 bool needsVersionGuard(const Order &order)
 {
     return order.options.keepsMajor &&
@@ -175,11 +175,7 @@ runCommand(ClientTarget *here, Application application, Command command, Observe
         QD_CO_TRY(co_await forgetDeployment(client, application.ns, application.name));
     if (order->mode == Order::Script && order->script.isEmpty())
         co_return Deployment{.phase = phase::kSucceeded};
-    // An earlier release can still run what it knows as a deployment.
-    auto running = order->mode == Order::Whole && order->data.kind.isEmpty()
-                       ? runOrder(client, here, *order, observer)
-                       : runHere(here, *order, observer);
-    co_return co_await running;
+    co_return co_await runHere(here, *order, observer);
 }
 
 Task<QStringList>
@@ -243,7 +239,7 @@ Task<Deployment> followDeployment(Client client, Deployment deployment, Observer
     bool hasAborted = false;
     QDeadlineTimer next(0);
     while (deployment.isRunning()) {
-        // The server holds each request until `next` or the end, unless it is older or has failed.
+        // The server holds each request until `next` or the end, unless it has failed.
         co_await sleepFor(std::chrono::milliseconds(next.remainingTime()));
         next.setRemainingTime(pause.next());
         const bool isCommand = !deployment.action.isEmpty();

@@ -12,7 +12,7 @@ namespace qd::project {
 namespace {
 
 const QString kToolLabel = QStringLiteral("quarterdeck/file-transfer");
-const QString kNoTool = QStringLiteral("This node cannot transfer files; upgrade the cluster");
+const QString kNoTool = QStringLiteral("Only a node of Quarterdeck can transfer files");
 
 Task<> runTool(FileTool tool, files::RemoteCommand command)
 {
@@ -96,13 +96,8 @@ Task<> FileTool::receive(QString verb, QString path, Sink sink) const
 Task<>
 FileTool::send(QStringList arguments, std::vector<tree::Entry> entries, Progress progress) const
 {
-    const QStringList reserving =
-        arguments + QStringList(tree::kRoomOption + QString::number(roomFor(entries)));
-    const auto sent = co_await writeEntries(*this, reserving, entries, progress);
-    // The tool of version 0.3 rejects the option before it reads anything.
-    if (!sent && sent.error().text().startsWith(u"Expected wait, list PATH"))
-        co_return co_await writeEntries(*this, arguments, std::move(entries), progress);
-    co_return sent;
+    arguments += tree::kRoomOption + QString::number(roomFor(entries));
+    return writeEntries(*this, std::move(arguments), std::move(entries), std::move(progress));
 }
 
 Task<> FileTool::checkRoom(const QString &directory, qint64 bytes) const

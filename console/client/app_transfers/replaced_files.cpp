@@ -151,7 +151,7 @@ keepReplaced(FileTool tool, const std::vector<tree::Entry> *entries, const Remot
     const QString id = QDateTime::currentDateTimeUtc().toString("yyyyMMdd-HHmmss-") + randomHex(2);
     const QStringList arguments{"/claim", "replaced/" + id, "upload"};
     auto linking = tool.send(arguments, links, {});
-    if (const auto linked = co_await linking; !linked) { // an older node, or no hard links there
+    if (const auto linked = co_await linking; !linked) { // the volume has no hard links
         const std::string directory = std::string(kReplacedRoot) + id.toStdString();
         for (const std::string &path : paths) {
             // The tool would read what a symbolic link leads to, and the link itself has no data.

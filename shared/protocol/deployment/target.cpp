@@ -59,7 +59,8 @@ Task<DatabaseUpgrade> Target::checkDatabase(DatabaseNeed need)
 
 Task<> Target::switchToUpgraded(DatabaseUpgrade, QString, QString)
 {
-    co_return fail(code::unsupported, "This cluster cannot upgrade a database; upgrade its nodes");
+    co_return fail(
+        code::unsupported, "Only a deployment that the cluster runs can upgrade a database");
 }
 
 Task<> Target::runHelm(bool)

@@ -222,7 +222,7 @@ struct LogMerger {
     }
 };
 
-/// For another Kubernetes or an earlier release, which have only the logs of current pods.
+/// For another Kubernetes, which has only the logs of current pods.
 Task<> printCurrentRuns(
     Invocation *run, api::PodLogQuery query, LoggedServices services, int tail, Values values)
 {
