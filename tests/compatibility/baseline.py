@@ -1,18 +1,41 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The programs of commit bd92175 (docs/compatibility.md)."""
+"""The programs of the previous release, and their replacement in a node (docs/compatibility.md)."""
+import contextlib
+import json
 import os
+import signal
 import sys
+import unittest.mock
 from pathlib import Path
 
-from qdtest import SOURCE
+from local_cluster import LocalCluster
+from qdtest import SOURCE, program, wait_for
 
 sys.path.append(f"{SOURCE}/tools")
 import released_builds  # noqa: E402
 
 
-def old_program(name):
-    """The path of that commit's program `name`. QD_OLD_NAME names an existing binary instead."""
-    variable = f"QD_OLD_{name.upper()}"
-    if os.environ.get(variable):
-        return Path(os.environ[variable]).resolve(strict=True)
-    return released_builds.require("bd92175") / "bin" / name
+def released_programs() -> contextlib.AbstractContextManager:
+    """Inside this block, the test's helpers run the previous release."""
+    return unittest.mock.patch("qdtest.BUILD", str(released_builds.require()))
+
+
+def keep_unencrypted(state: Path) -> None:
+    """Call it between `init` and the first start. Only that start turns encryption on, so the cluster then stores its
+    Secrets in plain text, as one that 0.1 has created."""
+    identity = state / "identity.json"
+    identity.write_text(json.dumps({**json.loads(identity.read_text()), "started": True}))
+
+
+def upgrade_node(cluster: LocalCluster, node: int) -> None:
+    """Replaces the programs in this node only, until its next boot, and restarts its unit engine and its agent."""
+    installed = released_builds.require() / "bin"
+    agent = Path(program("quarterdeckd"))
+    old = cluster.agent_pid(node)
+    assert os.path.samefile(f"/proc/{old}/exe", installed / agent.name)
+
+    cluster.in_node(node, "mount", "--bind", str(agent.parent), str(installed))
+    cluster.in_node(node, "systemctl", "daemon-reexec")
+    os.kill(old, signal.SIGTERM)
+    new = wait_for(lambda: {cluster.agent_pid(node)} - {0, old}, 60, "the new agent").pop()
+    assert os.path.samefile(f"/proc/{new}/exe", agent)

@@ -1,39 +1,24 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Workers and voters of a release exchange the feed with today's, in both directions (docs/compatibility.md)."""
-import os
-import signal
-import unittest.mock
-
-from baseline import released_builds
+"""Workers and voters of the previous release exchange the feed with today's (docs/compatibility.md)."""
+from baseline import released_programs, upgrade_node
 from kube_case import KubeCase, container, manifest, pod
-from qdtest import main, program, wait_for
+from qdtest import main, wait_for
 
 
 class MixedFeed(KubeCase):
     WORKERS = 2
     NETWORK = "own"
-    COMMIT = "d7ef3b7e"
-
-    @classmethod
-    def released(cls, name: str) -> str:
-        return str(released_builds.require(cls.COMMIT) / "bin" / name)
 
     @classmethod
     def setUpClass(cls) -> None:
-        with unittest.mock.patch("local_cluster.program", cls.released):
+        with released_programs():
             super().setUpClass()
 
     def connections(self) -> list[int]:
         return [self.cluster.agent_log(node).count("Connected to voter") for node in (2, 3)]
 
     def upgrade(self, node: int) -> None:
-        """Replaces the agent's program in this node only, and restarts it."""
-        old = self.cluster.agent_pid(node)
-        self.assertTrue(os.path.samefile(f"/proc/{old}/exe", self.released("quarterdeckd")))
-        self.cluster.in_node(node, "mount", "--bind", program("quarterdeckd"), self.released("quarterdeckd"))
-        os.kill(old, signal.SIGTERM)
-        new = wait_for(lambda: {self.cluster.agent_pid(node)} - {0, old}, 60, "the new agent").pop()
-        self.assertTrue(os.path.samefile(f"/proc/{new}/exe", program("quarterdeckd")))
+        upgrade_node(self.cluster, node)
         wait_for(lambda: self.kubectl("get", "nodes", check=False).returncode == 0, 60, "the API")
 
     def publish(self, count: int) -> None:
@@ -61,10 +46,6 @@ class MixedFeed(KubeCase):
             self.publish(count + 1)
             self.publish(count + 2)
             self.assertEqual(self.connections(), before, "a worker has needed a new snapshot")
-
-
-class MixedFeedWithbaea79e2(MixedFeed):
-    COMMIT = "baea79e2"
 
 
 if __name__ == "__main__":

@@ -20,9 +20,9 @@ ENGINE_PROPERTIES = ("ActiveState", "SubState", "Result", "InvocationID", "ExecM
                      "ExecMainStartTimestampMonotonic")
 
 
-def new_cluster():
+def new_cluster(**options):
     """The fixture stores its addresses, so QD_TEST_NET must not shift them."""
-    cluster = LocalCluster()
+    cluster = LocalCluster(**options)
     cluster.base = "127.0.0.11"
     cluster.addresses = ["127.0.0.11", "127.0.0.12", "127.0.0.13"]
     return cluster

@@ -115,16 +115,11 @@ class StoredState(Case):
         self.assertEqual(observations.raw_qdctl(self.cluster, "store", "get", "/imported/log/binary"),
                          BINARY_VALUE + b"\n")
 
-    # Named to run last: it replaces what node 1's unit engine knows about the fleet units.
-    def test_y_encryption_is_a_default_that_it_adopts(self):
-        def lacking():
-            return [row["name"] for row in self.cluster.items("cluster", "defaults", "list") if row["state"] == "off"]
-        self.assertEqual(lacking(), ["encryption"])
-        self.cluster.ctl("cluster", "defaults", "adopt", "--all")
-        self.assertEqual(lacking(), [])
+    def test_the_migration_encrypts_the_store(self):
         wait_for(lambda: {row["state"] for row in self.cluster.items("encryption", "status")} == {"on"}, 60,
                  "every voter encrypts")
 
+    # Named to run last: it replaces what node 1's unit engine knows about the fleet units.
     def test_z_the_unit_engine_resumes_from_its_state_file(self):
         self.assertNotEqual(observations.engine_units(self.cluster), self.expected["engine_units"])
         engine = self.cluster.engine_pid(1)

@@ -103,17 +103,14 @@ class Firewalls(HostCase):
         self.cluster.await_members()
         self.cluster.await_working()
 
-    def test_3_a_rule_for_the_port_or_an_earlier_cluster_admits_only_nodes(self) -> None:
+    def test_3_a_rule_for_the_port_admits_only_nodes(self) -> None:
         first = self.cluster.first
         rule = f"allow from 10.9.9.9 to any port {CONTROL_PORT}"
-        for close, undo in ((f"ufw {rule}", f"ufw delete {rule}"),
-                            ("kubectl annotate namespace kube-system quarterdeck/open-firewall-",
-                             "qdctl cluster defaults adopt open-firewall")):
-            first.run(close)
-            self.await_port(first.address, CONTROL_PORT, "blocked")
-            self.cluster.await_healthy()
-            first.run(undo)
-            self.await_port(first.address, CONTROL_PORT, "open")
+        first.run(f"ufw {rule}")
+        self.await_port(first.address, CONTROL_PORT, "blocked")
+        self.cluster.await_healthy()
+        first.run(f"ufw delete {rule}")
+        self.await_port(first.address, CONTROL_PORT, "open")
 
     def follow_doctor(self, host: Host, symptom: str) -> None:
         def find_fix() -> str:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a user of an earlier release has: an application from each source, settings, a backup and the trash."""
+"""What a user of the previous release has: an application from each source, settings, a backup and the trash."""
 import json
 import shlex
 import subprocess
@@ -109,8 +109,7 @@ class Resident(Workstation):
 
     def push(self, word: str) -> None:
         self._commit(word)
-        follower, = self.items("automation list")
-        self.run(f"qdctl automation run {follower['name']}")
+        self.run("qdctl app trigger followed git")
 
     def deploy_sources(self, **settings: object) -> None:
         """`settings` are for the pasted text, which is also what a catalogue yields."""
@@ -200,6 +199,8 @@ class Resident(Workstation):
         found = {}
         for name, item in self._objects(KINDS).items():
             found[name] = item.get("spec", item.get("data"))
+            if name.startswith("Namespace/kube-system/"):  # the migration replaces its annotations
+                continue
             found |= {f"{name}: {part}: {key}": value
                       for part in ("labels", "annotations") for key, value in item["metadata"].get(part, {}).items()}
         for command in self._lists:

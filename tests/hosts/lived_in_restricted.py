@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What release 0.4 adds to lived_in_cluster.py: restricted sites, isolation and tasks.
+"""Adds restricted sites, isolation and tasks to lived_in_cluster.py.
 
     vault    needs a password
     office   admits only the workstation's address, and is connected to vault
@@ -24,10 +24,6 @@ timeout ${QUERY_STRING%,*} wget -qO- http://${QUERY_STRING#*,}/ || echo unreacha
 class RestrictedResident(Resident):
     """pages() shows that the restrictions admit, and check_refusals() that they refuse."""
     IMAGE_FILES = {"/bin/nginx": SERVER, "/www/cgi-bin/fetch": FETCH}
-
-    def push(self, word: str) -> None:
-        self._commit(word)
-        self.run("qdctl app trigger followed git")
 
     def deploy_sources(self, **settings: object) -> None:
         super().deploy_sources(**settings)

@@ -26,14 +26,15 @@ def current() -> Path:
     return directory
 
 
-def released_file(commit: str, path: str) -> str:
+def released_file(path: str) -> str:
+    commit = released_builds.RELEASE
     result = subprocess.run(["git", "show", f"{commit}:{path}"], cwd=SOURCE, capture_output=True, text=True)
     assert result.returncode == 0, f"Cannot read commit {commit}. Run `git fetch --unshallow`. {result.stderr}"
     return result.stdout
 
 
-def released(commit: str) -> Path:
-    return released_builds.require(commit) / "packages"
+def released() -> Path:
+    return released_builds.require() / "packages"
 
 
 def offer_newer(repository: Path, suffix: str, agent_script: str = "") -> str:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Installs a release by its own guides, and upgrades it under load by today's."""
+"""Installs the previous release by its own guides, and upgrades it under load by today's."""
 import contextlib
 import threading
 import time
@@ -15,38 +15,9 @@ from qdtest import main
 from replicated_case import ReplicatedCase
 from stock_host import Host, log, on_each
 
-NETWORK_GUIDE = "docs/reference/network.md"
-# The guide of 3c7ed355 lists these in a sentence, and omits nftables.
-CONTAINER_PACKAGES = ("runc", "skopeo", "umoci", "containernetworking-plugins", "iproute2", "iptables", "nftables")
-BEFORE_REFERENCE = ("3c7ed355", "d7ef3b7e")  # these releases have the reference pages in docs/guide
 REQUEST_PAUSE_SECONDS = 0.1
 WRITE_PAUSE_SECONDS = 1
 REQUEST_TIMEOUT_SECONDS = 10
-
-
-def released_section(commit: str, page: str, heading: str) -> Section:
-    if commit in BEFORE_REFERENCE:
-        page = page.replace("docs/reference/", "docs/guide/")
-    return Section(page, heading, packages.released_file(commit, page))
-
-
-def install_without_overlay(cluster: HostCluster, commit: str) -> None:
-    """Sets up the voters and the sample application."""
-    install, init, join, _ = released_section(commit, INSTALL_GUIDE, "Set up a cluster").steps[:4]
-    cluster.follow([install, init])
-    for host in cluster.voters[1:]:
-        token = cluster.first.run("quarterdeckd token 2>/dev/null")
-        host.run(join.code.replace("TOKEN", token).replace("10.0.0.12", host.address))
-    cluster.await_members()
-    cluster.first.write("/usr/share/quarterdeck/examples/web.yaml",
-                        packages.released_file(commit, "resources/manifests/web.yaml"))
-
-
-def start_released_overlay(cluster: HostCluster, commit: str) -> None:
-    """The release's `systemctl enable` fails, so the overlay lasts until the next boot."""
-    cluster.first.install("etcd-client")
-    cluster.first.run("ETCDCTL_API=2 " + released_section(commit, NETWORK_GUIDE, "Start it").command("etcdctl set"))
-    on_each(cluster.nodes, lambda host: host.run("systemctl start flanneld.service"))
 
 
 @dataclass
@@ -100,14 +71,24 @@ def runs_installed_program(host: Host, service: str) -> bool:
     return not path.endswith("(deleted)")
 
 
-class Upgrade:
-    """The part of a HostCase that all releases share. Each test continues the upgrade of the one before."""
-    COMMIT: str
+def await_migration(cluster: HostCluster) -> None:
+    show = "get namespace kube-system --output json | grep quarterdeck/migration"
+    eventually(lambda: cluster.kubectl(show), 120, "the migration ends")
+
+
+class Upgrade(HostCase):
+    """Each test continues the one before."""
 
     @classmethod
     def create_cluster(cls) -> HostCluster:
-        old, new = packages.released(cls.COMMIT), packages.current()
+        old, new = packages.released(), packages.current()
         return HostCluster(packages.dependencies(old) + packages.dependencies(new) + ["wireguard-go"])
+
+    @classmethod
+    def install(cls) -> None:
+        cls.cluster.start(packages.released())
+        cls.cluster.follow(Section(INSTALL_GUIDE, "Set up a cluster", packages.released_file(INSTALL_GUIDE)).steps)
+        cls.cluster.await_working()
 
     def test_1_the_programs_are_replaced_while_the_pods_serve(self) -> None:
         def containers() -> list[object]:
@@ -122,6 +103,7 @@ class Upgrade:
             self.assertFalse(runs_installed_program(self.cluster.first, "quarterdeckd"))
             self.cluster.follow(steps[1:])
             self.cluster.await_members()
+            await_migration(self.cluster)
             self.cluster.await_working()
         for host in self.cluster.nodes:
             for service in ("quarterdeckd", "quarterdeck-unitd"):
@@ -143,41 +125,8 @@ class Upgrade:
         eventually(lambda: self.cluster.first.output("qdctl network test"), 15, "the nodes reach each other")
         self.cluster.await_healthy()
 
-
-class From3c7ed355(Upgrade, HostCase):
-    COMMIT = "3c7ed355"
-
-    @classmethod
-    def install(cls) -> None:
-        cls.cluster.start(packages.released(cls.COMMIT))
-        on_each(cls.cluster.nodes, lambda host: host.install(*CONTAINER_PACKAGES))
-        install_without_overlay(cls.cluster, cls.COMMIT)
-        start_released_overlay(cls.cluster, cls.COMMIT)
-        cls.cluster.deploy_sample()
-        cls.cluster.await_working()
-        # The new CLI package ships this file.
-        (cls.cluster.first.root / "usr/share/quarterdeck/examples/web.yaml").unlink()
-
-    def test_2_one_command_makes_the_overlay_survive_reboots(self) -> None:
-        self.cluster.first.run("qdctl network enable")
-        self.check_reboot()
-
-
-class Fromd7ef3b7e(Upgrade, HostCase):
-    COMMIT = "d7ef3b7e"
-
-    @classmethod
-    def install(cls) -> None:
-        cls.cluster.start(packages.released(cls.COMMIT))
-        cls.cluster.follow(released_section(cls.COMMIT, INSTALL_GUIDE, "Set up a cluster").steps)
-        cls.cluster.await_working()
-
     def test_2_the_cluster_survives_a_reboot(self) -> None:
         self.check_reboot()
-
-
-class Frombaea79e2(Fromd7ef3b7e):
-    COMMIT = "baea79e2"
 
     def test_3_the_cluster_moves_onto_the_mesh(self) -> None:
         on_each(self.cluster.nodes, lambda host: host.install("wireguard-go"))
@@ -194,25 +143,19 @@ class Frombaea79e2(Fromd7ef3b7e):
         self.check_reboot()
 
 
-class From18136fac(Frombaea79e2):
-    COMMIT = "18136fac"
-
-
 class LivedIn(ReplicatedCase):
-    """Release 0.3, with lived_in_cluster.py and a replicated database. Each test continues the one before."""
-    COMMIT = "baea79e2"
-    VERSION = "0.3.0"
-    NEW_DEFAULT = "network-isolation"
-    RESIDENT = lived_in_cluster.Resident
+    """Has lived_in_restricted.py and a replicated database. Every visit also checks the restrictions and the isolation.
+    Each test continues the one before."""
+    VERSION = "0.5.0"
     maxDiff = None
 
     @classmethod
     def further_requirements(cls) -> list[str]:
-        return [*packages.dependencies(packages.released(cls.COMMIT)), *lived_in_cluster.PACKAGES]
+        return [*packages.dependencies(packages.released()), *lived_in_cluster.PACKAGES]
 
     @classmethod
     def install_programs(cls, template: Host) -> None:
-        cls.cluster.copy_packages(template, packages.released(cls.COMMIT))
+        cls.cluster.copy_packages(template, packages.released())
         super().install_programs(template)
         template.install(*lived_in_cluster.PACKAGES)
         # Only the template reaches the mirror.
@@ -224,12 +167,15 @@ class LivedIn(ReplicatedCase):
     def install(cls) -> None:
         super().install()
         on_each(cls.cluster.nodes, lambda host: host.run("mount --mkdir -t hostfs -o / none /mnt/backup"))
-        cls.user = cls.RESIDENT(cls.cluster, packages.released(cls.COMMIT).parent)
+        cls.user = RestrictedResident(cls.cluster, packages.released().parent)
         cls.user.move_in()
         for host in cls.cluster.nodes:
             cls.pages = eventually(lambda: cls.user.pages(host), 120, f"the applications respond on {host.name}")
+        eventually(lambda: on_each(cls.cluster.nodes, cls.user.check_refusals), 60, "the restrictions apply")
+        cls.user.check_confinement()
 
     def visit(self, host: Host) -> None:
+        self.user.check_refusals(host)
         self.assertEqual(self.user.pages(host), self.pages)
 
     def visit_during_restarts(self, host: Host) -> None:
@@ -244,6 +190,7 @@ class LivedIn(ReplicatedCase):
     def assert_kept(self, settings: dict[str, object]) -> None:
         now = self.user.settings()
         self.assertEqual({key: (old, now.get(key)) for key, old in settings.items() if now.get(key) != old}, {})
+        self.user.check_confinement()
 
     def await_pages(self) -> None:
         eventually(lambda: on_each(self.cluster.nodes, self.visit), 60, "the applications have their pages")
@@ -270,6 +217,7 @@ class LivedIn(ReplicatedCase):
             self.cluster.follow(Section(INSTALL_GUIDE, "Upgrade").steps)
             self.cluster.await_members()
             self.user.upgrade_client()
+            await_migration(self.cluster)
         self.assertNotIn(f" {self.VERSION}", self.user.run("qdctl node list"))
         for host in self.cluster.nodes:
             for service in ("quarterdeckd", "quarterdeck-unitd"):
@@ -282,52 +230,23 @@ class LivedIn(ReplicatedCase):
             self.user.deploy_sources()
             self.user.push("first")
 
-    def test_3_the_new_defaults_restart_and_lose_nothing(self) -> None:
-        before = self.user.settings()
-        with self.undisturbed(self.visit):
-            self.assertIn(self.NEW_DEFAULT, self.user.run("qdctl cluster defaults adopt --all"))
-            self.cluster.await_healthy(60)
-        self.assert_kept(before)
-
-    def test_4_the_applications_work_with_the_new_defaults(self) -> None:
+    def test_3_the_applications_are_changed_and_restarted(self) -> None:
         self.user.deploy_sources()
         self.user.push("second")
         self.pages["followed"] = self.pages["followed"].replace("first", "second")
         self.user.run("qdctl app env site MORE=1 && qdctl app restart --kubeconfig bob.yaml blog/blog")
         self.assertIn("blog", self.user.run("kubectl get networkpolicies --all-namespaces"))
-        self.user.run("kubectl delete pods --all --all-namespaces")  # only new containers are confined
+        self.user.run("kubectl delete pods --all --all-namespaces")
         self.await_pages()
         self.assertEqual(self.acknowledged - self.rows(), set())
 
-    def test_5_the_old_trash_and_backup_restore(self) -> None:
+    def test_4_the_old_trash_and_backup_restore(self) -> None:
         self.user.check_trash_restores()
         self.user.run("qdctl app exec blog -- rm /data/birth && qdctl app restore blog --yes")
         self.await_pages()
         self.cluster.await_healthy(60)
 
-
-class LivedIn18136fac(LivedIn):
-    """Release 0.4, with lived_in_restricted.py. Every visit also checks the restrictions and the isolation."""
-    COMMIT = "18136fac"
-    VERSION = "0.4.0"
-    NEW_DEFAULT = "compose-settings"
-    RESIDENT = RestrictedResident
-
-    @classmethod
-    def install(cls) -> None:
-        super().install()
-        eventually(lambda: on_each(cls.cluster.nodes, cls.user.check_refusals), 60, "the restrictions apply")
-        cls.user.check_confinement()
-
-    def visit(self, host: Host) -> None:
-        self.user.check_refusals(host)
-        super().visit(host)
-
-    def assert_kept(self, settings: dict[str, object]) -> None:
-        super().assert_kept(settings)
-        self.user.check_confinement()
-
-    def test_6_a_rollback_keeps_the_restrictions(self) -> None:
+    def test_5_a_rollback_keeps_the_restrictions(self) -> None:
         with under_load(self.cluster, self.user.check_refusals, pause_seconds=1) as load:
             self.user.roll_back_before_restrictions()
             self.pages.update(vault="vault", office="office", connection="vault")  # without `app env`
@@ -336,7 +255,7 @@ class LivedIn18136fac(LivedIn):
         self.assertEqual(self.user.run("kubectl -n office get deployment web -o jsonpath={.spec.replicas}"), "2")
         self.user.check_confinement()
 
-    def test_7_the_old_tasks_run(self) -> None:
+    def test_6_the_old_tasks_run(self) -> None:
         self.assertIn("vault", self.user.run("qdctl app trigger vault show").splitlines())
         self.assertIn("Nothing to update", self.user.run("qdctl app trigger office update"))
         self.cluster.await_healthy(60)

@@ -336,14 +336,13 @@ class Runs(Case):
         self.commit({"CMakeLists.txt": f"cmake_minimum_required(VERSION 3.25)\nproject(Old NONE)\n{targets}",
                      script: f"#!/bin/sh -e\nmkdir $2; cd $2; touch agent cli console; test -e {self.control}/go"})
         self.enterContext(mock.patch.dict(os.environ, XDG_CACHE_HOME=str(self.control)))
-        self.enterContext(mock.patch.multiple(released_builds, SOURCE_DIR=self.source,
-                                              RELEASES={"HEAD": released_builds.Release("g++")}))
-        self.enterContext(mock.patch("sys.argv", ["released_builds.py", "all"]))
+        self.enterContext(mock.patch.multiple(released_builds, SOURCE_DIR=self.source, RELEASE="HEAD", COMPILER="g++"))
+        self.enterContext(mock.patch("sys.argv", ["released_builds.py"]))
         self.assertRaises(SystemExit, released_builds.main)
-        self.assertRaises(FileNotFoundError, released_builds.require, "HEAD")
+        self.assertRaises(FileNotFoundError, released_builds.require)
         (self.control / "go").touch()
         released_builds.main()
-        self.assertEqual({path.name for path in released_builds.require("HEAD").glob("*/*")},
+        self.assertEqual({path.name for path in released_builds.require().glob("*/*")},
                          {"agent", "cli", *released_builds.PACKAGED_PROGRAMS})
 
 

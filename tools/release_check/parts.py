@@ -18,13 +18,13 @@ from .workspace import git, output_of
 
 GATE = "gate"
 PRESETS = ("release", "dev")
-LAST_RELEASE = list(released_builds.RELEASES)[-1]
-# The gate has the default tier, and whatever needs an older release is in "upgrades". Any other test belongs to the
-# first part that matches its name, or else to the gate. Its suites on stock hosts are those that led to most fixes.
+LAST_RELEASE = released_builds.RELEASE
+# The gate has the default tier. Any other test belongs to the first part that matches its name, or else to the gate.
+# Its suites on stock hosts are those that led to most fixes.
 MEMBERS = [
     (GATE, r"hosts_(cluster|lifecycle|operations|applications|unattended|guest_firewalls|portable|firsthour|exposure"
            rf"|replicated|upgrade_{LAST_RELEASE})"),
-    ("upgrades", r"hosts_upgrade_lived_in.*"),
+    ("upgrades", r"hosts_upgrade_lived_in"),
     ("replicated", r"hosts_replicated_(?!faults).*|hosts_patches_replicated"),
     ("faults", r"hosts_(replicated_faults|sites)|fuzz_.*_long|simulation_random_long|operations_\w+_mutants"),
     ("packages", r"hosts_(portable_.*|bundles|newer|tutorial.*)|packaging_install"
@@ -37,7 +37,7 @@ MEMBERS = [
 ]
 # The other parts use the dev build. Only the release build's simulator runs thousands of seeds.
 ON_RELEASE_BUILD = (GATE, "packages")
-FURTHER_NEEDS = {"kernel": r"hosts_(.*replicated.*|sites|upgrade_lived_in.*)", "arm64": r"hosts_arm64",
+FURTHER_NEEDS = {"kernel": r"hosts_(.*replicated.*|sites|upgrade_lived_in)", "arm64": r"hosts_arm64",
                  "image": r"conformance_(update_image|update_minimal|unstable_.*|backup_versions)"}
 # Together they start every program of a node, and reach the code that owns the most connections and tasks.
 SANITIZED = ("^conformance_(qdctl|members|tls|nemesis|etcd_v3|worker_life|units|fleet_scenarios|kube_pods|kube_streams"
@@ -81,8 +81,6 @@ COMMAND_SUITES = [
 def part_of(test: Job) -> str:
     if "full" not in test.labels:
         return GATE
-    if any(label.startswith("release-") and label != f"release-{LAST_RELEASE}" for label in test.labels):
-        return "upgrades"
     return next((part for part, names in MEMBERS if re.fullmatch(names, test.name)), GATE)
 
 
@@ -153,15 +151,15 @@ def builds(root: Path) -> list[Job]:
             {settings} packaging/portable/build.py build/{preset} {out}
             touch {out}.{product}""", preset, "programs")
 
-    cache = released_builds.location(LAST_RELEASE).parents[1]
+    cache = released_builds.location().parents[1]
     return [
         build("programs", 2, "build/backup-tools/complete", "exec ./qd deps --programs"),
         build("release", 55, "build/release", "exec ./qd build --preset release"),
         build("dev", 25, "build/dev", "exec ./qd build --preset dev"),
         packages("release", ""),
         packages("dev", "QD_DEB_COMPRESSION=zstd QD_ARCHIVE_FAST=1"),
-        *(build(f"release-{commit}", 15, os.fspath(released_builds.location(commit)),
-                f"exec tools/released_builds.py {commit}", "programs") for commit in released_builds.RELEASES),
+        build(f"release-{LAST_RELEASE}", 15, os.fspath(released_builds.location()), "exec tools/released_builds.py",
+              "programs"),
         build("kernel", 13, f"{cache}/linux-um-*", "exec ./qd deps --kernel"),
         build("image", 10, "build/image/cache", "exec ./qd deps --image"),
         build("arm64", 20, "build/dev-arm64", "exec ./qd build --arch arm64", "dev"),
@@ -171,5 +169,5 @@ def builds(root: Path) -> list[Job]:
     ]
 
 
-PARTS = list(dict.fromkeys([GATE, "upgrades", *(part for part, _ in MEMBERS), *(job.part for job in COMMAND_SUITES)]))
+PARTS = list(dict.fromkeys([GATE, *(part for part, _ in MEMBERS), *(job.part for job in COMMAND_SUITES)]))
 CATALOG = Catalog(PARTS, configure, suites, builds)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Scripts under qdctl run, beside node and the qdctl of a release. Each figure is a median."""
+"""Scripts under qdctl run, beside node and the qdctl of the previous release. Each figure is a median."""
 import argparse
 import os
 import resource
@@ -20,7 +20,7 @@ from local_cluster import LocalCluster  # noqa: E402
 from qdtest import program  # noqa: E402
 from report import Figure, Guards, Report  # noqa: E402
 
-RELEASE = "d7ef3b7e"
+RELEASE = released_builds.RELEASE
 GUARDS = Guards("scripts", ratios=[f"empty script vs {RELEASE}, ms", "10,000 pods vs node, ms"])
 PODS = """
 const text = JSON.stringify({items: Array.from({length: 10000}, (_, i) => ({
@@ -72,7 +72,7 @@ def main() -> None:
     try:
         cluster.start()
         run = ["--config", f"{cluster.dir}/console", "run"]
-        peers = {"node": ["node"], RELEASE: [str(released_builds.location(RELEASE) / "bin/qdctl"), *run]}
+        peers = {"node": ["node"], RELEASE: [str(released_builds.location() / "bin/qdctl"), *run]}
         report = Report("peer", guards=GUARDS)
         for name, code, peer in [("empty script", ";", RELEASE), ("empty script", ";", "node"),
                                  ("10,000 pods", PODS, RELEASE), ("10,000 pods", PODS, "node"),

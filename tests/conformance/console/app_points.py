@@ -7,10 +7,10 @@ from pathlib import Path
 from typing import Any
 
 import sample_images
-from definition import DefinitionCase, released_builds
+from definition import DefinitionCase
 from ingress_case import IngressCase
 from kube_case import IMAGE, container, workload
-from qdtest import main, needs_older_release, program, proves, wait_for
+from qdtest import main, program, proves, wait_for
 
 # It notes a second writer in the volume, however briefly that has run, and takes a second to stop.
 DATABASE = ("me=$$(cat /proc/sys/kernel/random/uuid); echo $$me >/data/owner; echo $$KEY >>/data/log; "
@@ -35,9 +35,9 @@ class PointsCase(DefinitionCase, IngressCase):
         services = {db: service(DATABASE, environment={"KEY": key}, volumes=["data:/data"]), web: service(SITE, **site)}
         self.file(f"{name}/compose.yaml", json.dumps({"name": name, "services": services, "volumes": {"data": {}}}))
 
-    def deploy(self, name: str, qdctl: object = None, **fields: Any) -> str:
+    def deploy(self, name: str, **fields: Any) -> str:
         self.project(name, **fields)
-        return self.compose(name, "up", qdctl=qdctl)
+        return self.compose(name, "up")
 
     def inside(self, name: str, script: str, db: str = "db") -> str:
         self.await_health(name, "healthy")
@@ -353,69 +353,6 @@ class Combinations(PointsCase):
         self.api.apply(labelled)
         for verb in ("stop", "start", "restart", "remove"):
             self.assertEqual(self.app(verb, "My_App")["warnings"], [])
-
-
-class EarlierClients(PointsCase):
-    release = "18136fac"
-
-    @needs_older_release
-    @proves()
-    def test_they_drop_no_setting_and_no_restriction(self) -> None:
-        declared = {"x-quarterdeck-domains": [{"host": "old.test", "port": 8080}]}
-        previous = released_builds.require(self.release) / "bin/qdctl"
-        self.deploy("old", **declared)
-        self.restrict("old")
-        self.app("env", "old", "-s", "db", "MODE=fast")
-        before = self.pods("old")
-        self.deploy("old", qdctl=previous, **declared)
-        self.assertEqual((self.login_of("old"), self.pods("old")), ([True], before))
-        self.assertIsNotNone(self.api.get("NetworkPolicy", "old.isolation", "old"))
-
-        self.deploy("old", qdctl=previous, key="second")
-        self.deploy("old", qdctl=previous, key="second", **declared)
-        self.assertEqual((self.login_of("old"), self.inside("old", "echo $MODE $KEY")), ([True], "fast second"))
-        self.run_in("old", "app", "rollback", "old", "1", qdctl=previous)
-        self.assertEqual((self.login_of("old"), self.inside("old", "echo $MODE $KEY")), ([True], "first"))
-
-        # A command that names a setting still removes it.
-        self.app("env", "old", "-s", "db", "MODE=fast")
-        self.run_in("old", "app", "env", "old", "-s", "db", "--unset", "MODE", qdctl=previous)
-        self.deploy("old", **declared)
-        self.assertEqual((self.login_of("old"), self.inside("old", "echo $MODE $KEY")), ([True], "first"))
-        for words in ("stop", "start", "restart", "remove", "undelete"):
-            self.run_in("old", "app", words, "old", qdctl=previous)
-        self.assertEqual((self.login_of("old"), "overlap" in self.starts("old")), ([True], False))
-
-
-class FirstDeployingClients(EarlierClients):
-    release = "baea79e2"
-
-
-class ApplyingClients(PointsCase):
-    @needs_older_release
-    @proves()
-    def test_they_deploy_until_they_would_drop_something(self) -> None:
-        self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/network-isolation-")  # as after an upgrade
-        previous = released_builds.require("d7ef3b7e") / "bin/qdctl"
-        self.deploy("old", qdctl=previous)
-        self.deploy("old", qdctl=previous, key="second")
-        self.deploy("old", key="third")
-        self.deploy("old", qdctl=previous, key="fourth")
-        self.assertEqual(self.inside("old", "echo $KEY"), "fourth")
-
-        def expect_refusal() -> None:
-            before = self.state("old")
-            self.project("old", key="fifth")
-            self.assertIn("this client would drop", self.compose("old", "up", qdctl=previous, status=1))
-            self.assertEqual(self.state("old"), before)
-
-        self.app("env", "old", "-s", "db", "MODE=fast")
-        expect_refusal()
-        self.app("env", "old", "-s", "db", "--unset", "MODE")
-        self.restrict("old")
-        expect_refusal()
-        self.compose("old", "down")
-        expect_refusal()
 
 
 if __name__ == "__main__":

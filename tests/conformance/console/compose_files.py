@@ -5,16 +5,12 @@ import json
 import os
 import shutil
 import subprocess
-import sys
 import tempfile
 from pathlib import Path
 
 import sample_images
 from compose import ComposeCase
-from qdtest import SOURCE, main, needs_older_release, program, proves, wait_for
-
-sys.path.append(f"{SOURCE}/tools")
-import released_builds  # noqa: E402
+from qdtest import main, program, proves, wait_for
 
 SERVER = {"image": "busybox", "command": ["sh", "-c", "trap 'exit 0' TERM; sleep 1000 & wait"], "restart": "always"}
 
@@ -77,19 +73,6 @@ class Files(ComposeCase):
         self.assertEqual(self.shell("cat /data/*"), "newerhugelast")
         self.assertEqual(sorted(os.listdir(first.parents[2])), ["project", "replaced", "uploads"])
         wait_for(lambda: len(self.api.list("Pod", "cut")) == 1, 60, "the pods for transfers are gone")
-
-    @needs_older_release
-    @proves()
-    def test_a_project_of_the_last_release_keeps_its_data(self) -> None:
-        self.project("released", "./data:/data", "./one.conf:/one.conf", "./state:/state")
-        self.write({"data/sub/conf": "conf", "one.conf": "one", "state/ini": "ini"})
-        subprocess.run([released_builds.require("d7ef3b7e") / "bin/qdctl", "--config", self.config_directory(),
-                        "compose", "up"], cwd=self.root, check=True, capture_output=True, timeout=180)
-        self.shell("printf row | tee /data/db /state/db; touch /state/db-wal")
-        self.write({"state/db": "stale", "state/db-wal": "stale"})
-        self.assertIn("its own version of ./state/db", self.compose("up"))
-        self.assertEqual(self.shell("printf + | tee -a /data/sub/conf >>/one.conf; "
-                                    "cat /data/db /state/* /data/sub/conf /one.conf"), "rowrowiniconf+one+")
 
     @proves()
     def test_a_confined_user_uploads_and_copies(self) -> None:

@@ -1,16 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Names, ports, shared networks, devices, limits and health checks of a Compose project work as under Docker."""
-import os
 import socket
-import subprocess
-import sys
 
 import sample_images
 from compose_sides import IDLE, BothSidesCase, Side
-from qdtest import SOURCE, main, needs_older_release, proves, wait_for
-
-sys.path.insert(0, os.path.join(SOURCE, "tools"))
-import released_builds  # noqa: E402
+from qdtest import main, proves, wait_for
 
 BASE = {"image": "web", "restart": "always", "stop_grace_period": "1s"}
 CLIENT = {**BASE, "command": ["sh", "-c", IDLE]}
@@ -170,23 +164,6 @@ while not select.select([server], [], [], 0.1)[0]:
         side.write({"compose.yaml": {"services": {"app": SERVER}}})
         side.up()
         self.assertEqual(self.kubectl("-n", "routed", "get", "ingress", "-o", "name").stdout, "")
-
-    @needs_older_release
-    @proves()
-    def test_a_project_of_the_last_release_keeps_its_data_on_two_nodes(self) -> None:
-        services = {name: {**SERVER, "ports": [f"127.0.0.1:811{number}:7777", f"812{number}:7777"],
-                           "volumes": [f"{name}:/www/data"], "x-quarterdeck-node": f"node-{number}"}
-                    for number, name in enumerate("ab", 1)}
-        side = self.ours("old", services, volumes=dict.fromkeys(services))
-        subprocess.run([released_builds.require("d7ef3b7e") / "bin/qdctl", "--config", self.config_directory(),
-                        "compose", "up"], cwd=side.directory, check=True, capture_output=True, timeout=120)
-        for name, service in services.items():
-            side.observe(name, f"printf {name} >/www/data/name")
-            del service["x-quarterdeck-node"]
-        side.write({"compose.yaml": {"services": services, "volumes": dict.fromkeys(services)}})
-        side.up()
-        side.observe("a", "wget -qO- http://a:7777/data/name http://b:7777/data/name")
-        self.assertEqual(side.seen[-1][1], "ab")
 
 
 if __name__ == "__main__":

@@ -4,16 +4,12 @@ import json
 import os
 import re
 import shutil
-import sys
 import time
 from pathlib import Path
 from unittest import mock
 
 from compose import ComposeCase
-from qdtest import SOURCE, main, needs_older_release, proves, wait_for
-
-sys.path.append(f"{SOURCE}/tools")
-import released_builds  # noqa: E402
+from qdtest import main, proves, wait_for
 
 SERVER = {"image": "busybox", "command": ["sh", "-c", "trap 'exit 0' TERM; sleep 1000 & wait"], "restart": "always"}
 LARGE = "x" * (800 << 10)  # too large for a Secret
@@ -196,18 +192,6 @@ class Copies(UploadCase):
         self.assertEqual(re.findall("^/.*", said, re.M), ["/cache/run", "/etc/passwd", "/named/service"])
         self.assertEqual(self.shell("tool", "ls /cache"), "service\n")
         wait_for(lambda: len(self.api.list("PersistentVolumeClaim", "tool")) == claims, 60, "its claims are gone")
-
-
-@needs_older_release
-class OlderNode(UploadCase):
-    @classmethod
-    def setUpClass(cls) -> None:
-        with mock.patch("qdtest.BUILD", str(released_builds.require("baea79e2"))):
-            super().setUpClass()
-
-    @proves()
-    def test_a_node_of_the_last_release_keeps_the_old_files_too(self) -> None:
-        self.replace_and_delete("photos")
 
 
 if __name__ == "__main__":

@@ -1,4 +1,2 @@
 qd_python_test(conformance_definition SCRIPT definition.py ARGS Settings TIMEOUT 900 COST 90 LABEL conformance AREA pods cli FULL)
 qd_python_test(gui_definition_pairs SCRIPT definition.py ARGS Pairs TIMEOUT 1800 COST 400 LABEL gui AREA pods console FULL)
-qd_python_test(conformance_definition_older SCRIPT definition.py ARGS --older-releases Settings TIMEOUT 400
-    LABEL conformance AREA pods cli RELEASE baea79e2 FULL)

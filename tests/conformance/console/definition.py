@@ -3,17 +3,13 @@
 import json
 import shutil
 import subprocess
-import sys
 from pathlib import Path
 
 import app
 from console import ConsoleCase
 from console_applications import APPLY, PLAN, deploy, fill, select
 from kube_case import HTTPD, IDLE, IMAGE, manifest
-from qdtest import SOURCE, main, needs_older_release, program, proves, wait_for
-
-sys.path.append(f"{SOURCE}/tools")
-import released_builds  # noqa: E402
+from qdtest import main, program, proves, wait_for
 
 WEB = {"image": IMAGE, "command": ["sh", "-c", HTTPD], "restart": "always", "environment": {"KEY": "${KEY:-}"}}
 
@@ -22,11 +18,11 @@ class DefinitionCase(app.SourcesCase):
     def write(self, name: str, **services: dict) -> str:
         return self.file(f"{name}/compose.yaml", json.dumps({"name": name, "services": services}))
 
-    def compose(self, name: str, *words: str, status: int = 0, qdctl: object = None) -> str:
-        return self.run_in(name, "compose", *words, status=status, qdctl=qdctl)
+    def compose(self, name: str, *words: str, status: int = 0) -> str:
+        return self.run_in(name, "compose", *words, status=status)
 
-    def run_in(self, name: str, *words: str, status: int = 0, qdctl: object = None) -> str:
-        run = subprocess.run([qdctl or program("qdctl"), "--config", self.config_directory(), *words], text=True,
+    def run_in(self, name: str, *words: str, status: int = 0) -> str:
+        run = subprocess.run([program("qdctl"), "--config", self.config_directory(), *words], text=True,
                              cwd=Path(self.cluster.dir, name), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                              stderr=subprocess.STDOUT, timeout=400)
         self.assertEqual(run.returncode, status, run.stdout)
@@ -129,23 +125,6 @@ class Settings(DefinitionCase):
         self.assertEqual(self.sh("large", "cat /data/page"), "newer")
         self.app("restore", "large")
         self.assertEqual(self.sh("large", "cat /data/page"), "old")
-
-    @needs_older_release
-    @proves()
-    def test_an_application_of_the_last_release_migrates_without_a_restart(self) -> None:
-        old = released_builds.require("baea79e2") / "bin/qdctl"
-        request = {"file": self.write("former", web=WEB), "variables": {"KEY": "sesame"},
-                   "domains": [{"domain": f"{host}.former.test", "service": "web:8080"} for host in "ab"]}
-        self.run_in("former", "run", "--allow-read=.", "-e", f"cluster.compose.up({json.dumps(request)})", qdctl=old)
-        for words in ("env former MODE=fast", "scale former 2"):
-            self.run_in("former", "app", *words.split(), qdctl=old)
-        before = self.state("former")
-        self.compose("former", "up")
-        self.assertEqual(self.state("former"), before)
-        self.assertEqual(self.settings("former"), ["domain.a.former.test", "domain.b.former.test", "variable.KEY",
-                                                   "web.env.MODE", "web.replicas"])
-        self.compose("former", "up", qdctl=old)  # it still finds the fields that it knows
-        self.assertEqual((len(self.app("show", "former")["domains"]), self.sh("former", "echo $KEY")), (2, "sesame"))
 
 
 class Pairs(DefinitionCase, ConsoleCase):

@@ -4,18 +4,13 @@ import json
 import os
 import signal
 import subprocess
-import sys
-import unittest.mock
 from pathlib import Path
 from typing import Any
 
 import sample_images
 from kube_case import IDLE, KubeCase, condition, container, is_ready, manifest, wait_for_api, workload
-from qdtest import SOURCE, main, needs_older_release, program, proves, wait_for
+from qdtest import SOURCE, main, program, proves, wait_for
 from real_kubernetes import RealKubernetes
-
-sys.path.insert(0, os.path.join(SOURCE, "tools"))
-import released_builds  # noqa: E402
 
 Json = dict[str, Any]
 SERVE = f"httpd -p 8080 -h /data; echo ok >/data/index.html; {IDLE}"
@@ -388,23 +383,6 @@ class Deployments(DeploymentCase):
         self.deploy([manifest("ConfigMap", "map", data={"b": "1"})])
         self.assertEqual(real.request("GET", path)[1]["data"], {"b": "1"})
 
-    @needs_older_release
-    @proves()
-    def test_a_released_project_keeps_its_pods(self) -> None:
-        file = Path(self.cluster.dir, "compose.yaml")
-        base = {"image": "busybox", "command": "sleep 1000", "restart": "always"}
-        file.write_text(json.dumps({"volumes": {"data": None}, "services": {
-            "db": {**base, "volumes": ["data:/data"], "healthcheck": {"test": "true", "interval": "1s"}},
-            "web": {**base, "ports": ["8099:80"], "environment": {"A": "b"}, "depends_on": ["db"]}}}))
-        pods = []
-        for qdctl in (released_builds.require("d7ef3b7e") / "bin/qdctl", program("qdctl")):
-            subprocess.run([qdctl, "--config", self.config_directory(), "compose", "-p", self.ns, "-f", file, "up"],
-                           check=True, capture_output=True, timeout=180)
-            pods.append([each["metadata"]["uid"] for each in self.api.list("Pod", self.ns)])
-        self.assertEqual(*pods)
-        self.path = self.path.removesuffix("/web")
-        self.outcome("Succeeded")
-
 
 class Claims(DeploymentCase):
     def database(self, script: str = IDLE, **spec: Any) -> list[Json]:
@@ -543,24 +521,6 @@ class Failover(DeploymentCase):
         self.assertEqual(self.outcome("RolledBack")["log"], ["new"])
         self.assertEqual(self.kubectl("-n", self.ns, "exec", "deploy/web", "--", "cat", "/data/schema",
                                       node=leader % 3 + 1).stdout, "old\n")
-
-
-@needs_older_release
-class OlderAgent(DeploymentCase):
-    @classmethod
-    def setUpClass(cls) -> None:
-        cls.enterClassContext(unittest.mock.patch("qdtest.BUILD", str(released_builds.require("d7ef3b7e"))))
-        super().setUpClass()
-
-    @proves()
-    def test_the_client_runs_the_steps(self) -> None:
-        self.assertIn("must stay open", str(self.deploy(web())["notes"]))
-        before = self.pod()["metadata"]["uid"]
-        self.assertIn("tpyo", self.deploy(web(image=f"{self.registry().host}/tpyo:1"), "Refused")["cause"])
-        self.assertEqual(self.pod()["metadata"]["uid"], before)
-        self.import_images(sample_images.image("next:1"))
-        self.assertEqual(self.deploy(web("echo oops; exit 1", image="next:1"), "RolledBack")["log"], ["oops"])
-        self.assertEqual(self.pod()["spec"]["containers"][0]["image"], "busybox:latest")
 
 
 if __name__ == "__main__":

@@ -6,10 +6,9 @@ The tests of a class share a cluster and run in the order of their names.
 import base64
 import json
 import os
-import runpy
 import shutil
 import subprocess
-import unittest.mock
+import sys
 from pathlib import Path
 
 from bare_agents import BareAgent, await_votes
@@ -17,17 +16,23 @@ from control_client import ControlClient, pair
 from external_etcd import ExternalEtcd
 from feed_client import FeedClient
 from kube_case import container, manifest, path_of, pod
-from local_cluster import call, catch_up, get, put
+from local_cluster import call, get, put
 from qdtest import SOURCE, Case, main, needs_older_release, program, proves, wait_for
+
+sys.path.append(f"{SOURCE}/tests/compatibility")
+import baseline  # noqa: E402
 
 PASSWORD = base64.b64encode(b"correct horse battery").decode()
 LOGIN = base64.b64encode(b"deploy:registry-password").decode()
 RAW_KEY = "/registry/secrets/raw/key"
 
 
-def old_agents():
-    baseline = runpy.run_path(f"{SOURCE}/tests/compatibility/baseline.py")
-    return unittest.mock.patch("bare_agents.program", baseline["old_program"])
+def start_unencrypted(agent, *flags):
+    """Creates a cluster of the previous release that stores its Secrets in plain text."""
+    with baseline.released_programs():
+        agent.init()
+        baseline.keep_unencrypted(Path(agent.dir, "state"))
+        agent.start(*flags).await_health()
 
 
 def files_with(directory, text):
@@ -188,10 +193,9 @@ class NewCluster(EncryptionCase):
 @needs_older_release
 class UpgradedCluster(EncryptionCase):
     @proves()
-    def test_enabling_waits_for_every_voter_and_removes_the_plaintext(self):
-        one, two, three, late = map(self.agent, (11, 12, 13, 14))
-        with old_agents():
-            one.init().start("--snapshot-count", "20").await_health()
+    def test_the_migration_waits_for_every_voter_and_removes_the_plaintext(self):
+        one, two, three = map(self.agent, (11, 12, 13))
+        start_unencrypted(one, "--snapshot-count", "20")
         for agent in (two, three):
             agent.join(one).start("--snapshot-count", "20").await_health()
         await_votes([one, two, three])
@@ -199,30 +203,18 @@ class UpgradedCluster(EncryptionCase):
         for _ in range(70):  # several snapshots; these values remain only in the history
             self.assertTrue(put(two.endpoint(), RAW_KEY, PASSWORD))
         call(two.endpoint(), "PUT", f"/v2/keys{RAW_KEY}?value=current&ttl=3600")
-        self.assertIn("node-11", self.ctl(two, "encryption", "enable", status=1).stderr)
-        self.assertIn("Encryption is off", self.ctl(two, "encryption", "rotate", status=1).stderr)
-        one.stop(keep=True)
-        one.start().await_health()
-        wait_for(lambda: self.ctl(two, "store", "export", "/_qd/access/keys").stdout.count("decryptsSecrets") == 4, 20,
-                 "the records of three voters and qdctl")
         self.assertEqual([row["state"] for row in self.rows(two)], ["off"] * 3)
-        catch_up(three.endpoint())
-        three.stop(keep=True)
         self.assertGreater(len(files_with(f"{one.dir}/state/wal", PASSWORD)), 1)
 
-        self.ctl(two, "encryption", "enable")
-        self.assert_readable_and_hidden(one, two)
-        three.start().await_health()
+        one.stop(keep=True)
+        one.start().await_health()
         self.await_settled(two)
+        self.assert_readable_and_hidden(one, two)
         one.kill()
         one.start().await_health()
         self.assert_readable_and_hidden(one, three)
         node = json.loads(call(one.endpoint(), "GET", f"/v2/keys{RAW_KEY}")[1])["node"]
         self.assertEqual((node["value"], 3000 < node["ttl"] <= 3600), ("current", True))
-        token = two.token()
-        with old_agents():
-            self.assertIn("encrypts its secrets",
-                          late.command("join", token, "--peer", two.address, *late.setup()).stderr)
 
 
 class OnExternalEtcd(EncryptionCase):
@@ -261,15 +253,15 @@ class OnExternalEtcd(EncryptionCase):
 
     @needs_older_release
     @proves()
-    def test_2_enabling_removes_the_plaintext_from_etcds_keys(self):
+    def test_2_the_migration_removes_the_plaintext_from_etcds_keys(self):
         agent = self.agent(23)
-        with old_agents():
-            agent.init().start().await_health().stop(keep=True)
-        agent.start().await_health()
+        start_unencrypted(agent)
         self.ctl(agent, "store", "migrate", *self.etcd.flags("/old"))
         self.create_secret(agent)
         self.assertIn(PASSWORD, self.etcd.ctl("get", "--prefix", "/old").stdout)
-        self.ctl(agent, "encryption", "enable")
+        agent.stop(keep=True)
+        agent.start().await_health()
+        self.await_settled(agent)
         self.assertFalse(PASSWORD in self.etcd.ctl("get", "--prefix", "/old").stdout)
         agent.kill()
         agent.start().await_health()

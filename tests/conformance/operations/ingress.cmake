@@ -5,5 +5,3 @@ qd_python_test(conformance_ingress_lifecycle SCRIPT ingress_lifecycle.py
     TIMEOUT 400 LABEL conformance AREA operations FULL)
 qd_python_test(conformance_ingress_certificates SCRIPT ingress_certificates.py
     TIMEOUT 400 LABEL conformance AREA operations FULL)
-qd_python_test(conformance_route_options_older SCRIPT route_options.py ARGS --older-releases TIMEOUT 400
-    LABEL conformance AREA operations RELEASE baea79e2 FULL)

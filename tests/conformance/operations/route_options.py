@@ -5,24 +5,16 @@ import base64
 import concurrent.futures
 import contextlib
 import json
-import os
-import signal
-import subprocess
-import sys
 import threading
 import time
-import unittest.mock
 from pathlib import Path
 
 import qdtest
 from certificates import Authority
 from ingress_case import rule, site, tls_secret
 from kube_case import HTTPD, IMAGE, Response, manifest
-from qdtest import SOURCE, program, proves
+from qdtest import proves
 from route_case import NGINX, Mirror, RouteCase
-
-sys.path.append(f"{SOURCE}/tools")
-import released_builds  # noqa: E402
 
 OFFICE = {"X-Forwarded-For": "203.0.113.7"}
 HASHES = {  # of "open sesame"
@@ -438,57 +430,6 @@ class Options(RouteCase):
         self.cluster.ctl("app", "domain", "add", "blog", "blog.test", "--option", "password=")
         self.cluster.ctl(*up)
         self.assertEqual(self.restrictions("blog"), [{"allow-list"}])
-
-    @qdtest.needs_older_release
-    @proves()
-    def test_neither_an_older_client_nor_a_rollback_opens_a_site_unnoticed(self) -> None:
-        def older(*words: str) -> None:
-            subprocess.run([OlderNode.released("qdctl"), "--config", f"{self.cluster.dir}/console", *words],
-                           check=True, stdout=subprocess.DEVNULL, timeout=180)
-        up = ("compose", "-f", self.project("docs"), "up")
-        self.cluster.ctl(*up)
-        for option in ("timeout=1h", "password=ann:open sesame"):
-            self.cluster.ctl("app", "domain", "add", "docs", "docs.test", "--service", "web:8080", "--option", option)
-        for words in (("app", "env", "docs", "A=1"), up):
-            older(*words)
-            self.assertEqual(self.restrictions("docs"), [{"auth-secret"}])
-            self.assertNotIn("no longer", self.cluster.ctl("app", "env", "docs", f"B={words[0]}").stderr)
-            self.assertEqual(self.restrictions("docs"), [{"auth-secret"}])
-        self.assertIn("docs.test stays restricted", self.cluster.ctl("app", "rollback", "docs", "2").stderr)
-        self.assertEqual(self.restrictions("docs"), [{"auth-secret"}])
-
-
-@qdtest.needs_older_release
-class OlderNode(RouteCase):
-    WORKERS = 1
-
-    @staticmethod
-    def released(name: str) -> str:
-        return str(released_builds.require("baea79e2") / "bin" / name)
-
-    @classmethod
-    def setUpClass(cls) -> None:
-        with unittest.mock.patch("local_cluster.program", cls.released):
-            super().setUpClass()
-
-    def upgrade(self, node: int) -> None:
-        self.cluster.in_node(node, "mount", "--bind", program("quarterdeckd"), self.released("quarterdeckd"))
-        os.kill(self.cluster.agent_pid(node), signal.SIGTERM)
-
-    @proves()
-    def test_it_serves_nothing_of_a_restricted_host(self) -> None:
-        self.cluster.ctl("ingress", "enable", "--node", "node-1", "--node", "node-2")
-        self.ingress("open", site("a.test"), site("b.test"))
-        self.ingress("shut", rule("a.test", ("/admin", "Prefix", "one")), annotations=ours(allow_list="203.0.113.7"))
-        self.responds(503, "a.test", "/admin", node=2)
-        self.upgrade(1)
-        self.responds(403, "a.test", "/admin")
-        self.responds(503, "a.test", "/%61dmin", node=2)
-        self.assertEqual([self.fetch(host, "/admin", node=2).code for host in ("a.test", "b.test")], [503, 200])
-        self.assertIn("node-2 is not counted", self.cluster.ctl("ingress", "traffic").stderr)
-        self.upgrade(2)
-        self.responds(403, "a.test", "/admin", node=2)
-        self.eventually(lambda: self.cluster.ctl("ingress", "traffic").stderr, lambda text: not text, "both count")
 
 
 if __name__ == "__main__":
