@@ -3,7 +3,6 @@
 
 #include "agent/cluster/external_etcd/migration.h"
 #include "agent/cluster/membership/recovery.h"
-#include "agent/node/firewall/host.h"
 #include "agent/node/heap.h"
 #include "agent/node/reconnect/former_voters.h"
 #include "agent/node/role_changes.h"
@@ -430,20 +429,17 @@ Result<void> VoterNode::rememberStart()
     return saveIdentity(m_config.paths, m_identity);
 }
 
-/// A host that 0.4 or later has set up opens no port that nobody needs. A removed member needs the
-/// peer port to learn of its removal.
+/// A single voter opens no peer port. A removed member needs that port to learn of its removal.
 Result<void> VoterNode::listenToPeers()
 {
-    const bool isNewHost = QFile::exists(m_config.paths.state + firewall::kAdmitsNodesFile);
     const raft::Membership &members = m_replica->membership();
-    m_awaitsPeers = isNewHost && m_config.etcd.listenPeer.isEmpty() && members.learners.empty() &&
+    m_awaitsPeers = m_config.etcd.listenPeer.isEmpty() && members.learners.empty() &&
                     members.removed.empty() && members.voters == std::vector{m_identity.self.id};
     if (m_awaitsPeers)
         return {};
     for (const auto &[address, port] : peerListeners())
         QD_TRY(m_network->listen(address, port));
-    if (!isNewHost || m_config.isPeerOldPortSet)
-        listenToOldPort();
+    listenToOldPort();
     return {};
 }
 

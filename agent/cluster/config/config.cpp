@@ -287,12 +287,9 @@ QList<Setting> portSettings()
          QStringLiteral("port for Raft peer traffic (default: 2380)"),
          [](Config &c, const QString &v) { return wholeNumber(c.peerPort, v, 1, 65535); }},
         {QStringLiteral("peer-old-port"), own("QD_PEER_OLD_PORT"),
-         QStringLiteral("legacy peer port, used before etcd 2.0 (default: 7001, or 0 on a new "
-                        "host; 0 disables)"),
-         [](Config &c, const QString &v) {
-             c.isPeerOldPortSet = true;
-             return wholeNumber(c.peerOldPort, v, 0, 65535);
-         }},
+         QStringLiteral("legacy peer port, used before etcd 2.0 (7001; default: 0, which "
+                        "disables it)"),
+         [](Config &c, const QString &v) { return wholeNumber(c.peerOldPort, v, 0, 65535); }},
         {QStringLiteral("control-port"), own("QD_CONTROL_PORT"),
          QStringLiteral("port of the control API (default: 7443)"),
          [](Config &c, const QString &v) {
@@ -340,10 +337,11 @@ QList<Setting> accessSettings()
     return {
         {QStringLiteral("open-firewall"), own("QD_OPEN_FIREWALL"),
          QStringLiteral(
-             "on, off or auto: whether the agent admits the cluster's traffic through ufw or\n"
-             "iptables; auto: on a node that release 0.4 or later set up (default: auto)"),
+             "from where the agent admits the cluster's traffic through ufw or iptables: on (any\n"
+             "address), nodes, mesh, off, or auto: the value in STATE/open-firewall, which is on\n"
+             "in a new cluster (default: auto)"),
          [](Config &c, const QString &v) {
-             return oneOf(c.openFirewall, v, {"auto", "on", "off"});
+             return oneOf(c.openFirewall, v, {"auto", "on", "nodes", "mesh", "off"});
          }},
         {QStringLiteral("local-access"), own("QD_LOCAL_ACCESS"),
          QStringLiteral(

@@ -29,7 +29,7 @@ struct Config {
     quint16 etcdPort = 2379;
     quint16 etcdOldPort = 4001; ///< the same API, for clients from before 2.0; 0 = not there
     quint16 peerPort = 2380;
-    quint16 peerOldPort = 7001; ///< members are heard there, too; 0 = not
+    quint16 peerOldPort = 0; ///< members are heard there, too; 0 = not
     quint16 controlPort = 7443;
     quint16 fleetPort = 49153;    ///< fleet's HTTP API; 0 = not there, its local socket neither
     quint16 kubePort = 6443;      ///< the Kubernetes API; 0: off
@@ -64,7 +64,6 @@ struct Config {
     QString serviceNetwork;        ///< for init: a range; empty: the default
     QString updateListen;          ///< IP:PORT of a listener for Omaha alone; empty: none
     bool isControlPortSet = false; ///< by the operator, as opposed to the default
-    bool isPeerOldPortSet = false; ///< likewise
     bool isMachineIdSet = false;   ///< likewise
     QStringList outsideAddresses;  ///< host names and IP addresses at which people reach this node
     QString mesh;                  ///< for init: "on" or a /16; "off" or empty: no mesh

@@ -13,14 +13,63 @@ namespace qd::firewall {
 
 using network::IpVersion;
 
+namespace {
+
+/// The setting's values, in the order of Admission.
+const QStringList kAdmissionNames{"off", "mesh", "nodes", "on"};
+/// Stored in place of a value by the installation.
+const QString kNewNode = QStringLiteral("new");
+
+QString admissionPath(const node::Config &config)
+{
+    return config.paths.state + "/open-firewall";
+}
+
+QString readAdmissionFile(const node::Config &config)
+{
+    return QString::fromUtf8(readOrEmpty(admissionPath(config))).trimmed();
+}
+
+std::optional<Admission> admissionNamed(const QString &name)
+{
+    const qsizetype index = kAdmissionNames.indexOf(name);
+    return index < 0 ? std::nullopt : std::optional(Admission(index));
+}
+
+Admission storedAdmission(const node::Config &config)
+{
+    const QString stored = readAdmissionFile(config);
+    if (stored == kNewNode)
+        return Admission::Anyone;
+    if (const auto admission = admissionNamed(stored))
+        return *admission;
+
+    // Releases 0.4 and 0.5 stored it as two empty files, and earlier ones not at all.
+    if (!QFile::exists(config.paths.state + "/firewall-admits-nodes"))
+        return Admission::Mesh;
+    return QFile::exists(config.paths.state + "/firewall-admits-anyone") ? Admission::Anyone
+                                                                         : Admission::Nodes;
+}
+
+} // namespace
+
 Admission admissionOf(const node::Config &config)
 {
-    if (config.openFirewall != u"auto")
-        return config.openFirewall == u"on" ? Admission::Anyone : Admission::Nothing;
-    if (!QFile::exists(config.paths.state + kAdmitsNodesFile))
-        return Admission::Mesh; // an earlier release's node has one only on request
-    return QFile::exists(config.paths.state + kAdmitsAnyoneFile) ? Admission::Anyone
-                                                                 : Admission::Nodes;
+    const auto given = admissionNamed(config.openFirewall);
+    return given ? *given : storedAdmission(config);
+}
+
+Result<void> storeAdmissionOfNewNode(const node::Config &config)
+{
+    return replaceFile(admissionPath(config), kNewNode.toUtf8() + '\n');
+}
+
+Result<void> storeAdmission(const node::Config &config, Admission limit)
+{
+    if (admissionNamed(readAdmissionFile(config)))
+        return {};
+    const Admission admission = std::min(storedAdmission(config), limit);
+    return replaceFile(admissionPath(config), kAdmissionNames.at(int(admission)).toUtf8() + '\n');
 }
 
 bool hasMeshDevice()

@@ -6,12 +6,13 @@
 /// The machine's firewall. These functions block.
 namespace qd::firewall {
 
-/// Empty files in the state directory. The first marks a node that may change its firewall, and
-/// the second is a copy of the cluster's default open-firewall.
-inline constexpr char kAdmitsNodesFile[] = "/firewall-admits-nodes";
-inline constexpr char kAdmitsAnyoneFile[] = "/firewall-admits-anyone";
-
+/// What the setting open-firewall says. "auto" stands for the value in STATE/open-firewall.
 Admission admissionOf(const node::Config &config);
+/// Lets a new node admit any address, until storeAdmission() has seen its cluster.
+Result<void> storeAdmissionOfNewNode(const node::Config &config);
+/// Writes the node's present value, but at most `limit`, unless it has been written before.
+Result<void> storeAdmission(const node::Config &config, Admission limit);
+
 bool hasMeshDevice();
 std::optional<network::Assignment> savedOverlay(const node::Config &config);
 /// Rules that cannot be read count as none.

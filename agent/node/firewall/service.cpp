@@ -3,20 +3,20 @@
 
 #include "agent/cluster/config/config.h"
 #include "agent/kube/core/cache.h"
-#include "agent/kube/core/cluster_switches.h"
 #include "agent/network/overlay/firewall_keeper.h"
 #include "agent/node/firewall/denials.h"
 #include "agent/node/firewall/host.h"
-#include "shared/os/files.h"
+#include "shared/protocol/upgrade/history.h"
 
-#include <QFile>
 #include <unistd.h>
 
 namespace qd::firewall {
 namespace {
 
-/// In the state directory: a copy of the cluster's default published-ports.
-constexpr char kObeysDenialsFile[] = "/firewall-obeys-denials";
+kube::Key systemNamespaceKey()
+{
+    return {kube::Kind::Namespace, {}, QStringLiteral("kube-system")};
+}
 
 class Service final : public operations::Feature {
 public:
@@ -30,45 +30,33 @@ public:
             update();
         });
         connect(&context.kubernetes.cache, &kube::Cache::changed, this, [this](const auto &change) {
-            if (change.object().key == kube::switchesKey())
-                followDefault();
+            if (change.object().key == systemNamespaceKey())
+                settleAdmission();
         });
         if (auto monitor = network::KernelMonitor::open([this] { update(); }))
             m_meshMonitor = std::move(*monitor);
         else
             m_keeper.setError("input-monitor", monitor.error().text());
-        followDefault();
+        settleAdmission();
     }
 
 private:
-    void storeDefault(kube::SwitchName name, const char *file)
+    /// An upgrade must open no port, so a cluster that admitted only its nodes goes on doing that.
+    void settleAdmission()
     {
-        const QString path = m_context.config.paths.state + file;
-        const bool isOn = kube::isSwitchedOn(m_context.kubernetes.state(), name);
-        const auto saved = isOn ? appendToFile(path, {}) : removeFile(path);
-        m_keeper.setError(path, saved ? QString() : saved.error().text());
-    }
-
-    void followDefault()
-    {
-        if (m_context.kubernetes.state().find(kube::switchesKey())) {
-            storeDefault("published-ports", kObeysDenialsFile);
-            if (admissionOf(m_context.config) >= Admission::Nodes)
-                storeDefault("open-firewall", kAdmitsAnyoneFile);
+        if (const auto system = m_context.kubernetes.state().find(systemNamespaceKey())) {
+            const bool wasClosed =
+                upgrade::historyOf(system->json).lacked(upgrade::Rule::OpenFirewall);
+            const auto stored =
+                storeAdmission(m_context.config, wasClosed ? Admission::Nodes : Admission::Anyone);
+            m_keeper.setError("open-firewall", stored ? QString() : stored.error().text());
         }
         update();
     }
 
-    /// Pods may run before the store is reachable. Until then, a new node assumes a new cluster.
     void updateDenials()
     {
-        const kube::State &state = m_context.kubernetes.state();
-        const bool applies =
-            state.find(kube::switchesKey())
-                ? kube::isSwitchedOn(state, "published-ports")
-                : admissionOf(m_context.config) == Admission::Anyone ||
-                      QFile::exists(m_context.config.paths.state + kObeysDenialsFile);
-        const QString pods = applies && m_overlay ? m_overlay->config.network.text() : QString();
+        const QString pods = m_overlay ? m_overlay->config.network.text() : QString();
         if (std::exchange(m_deniedPods, pods) == pods)
             return;
         m_keeper.add("denials", [pods] {

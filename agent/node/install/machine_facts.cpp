@@ -216,7 +216,7 @@ MachineFacts gatherFacts(const node::Config &config, const QString &address, boo
     facts.isClockSynchronized = adjtimex(&clock) >= 0 && clock.maxerror < kMaxClockErrorUs;
     facts.firewallRules = firewall::readHostRules();
     facts.firewallNeeds = expectedNeeds(config, address, asWorker);
-    facts.opensFirewall = config.openFirewall != u"off";
+    facts.opensFirewall = config.openFirewall == u"auto" || config.openFirewall == u"on";
     facts.lacksPodUplink = config.containers && config.nodeIp.isEmpty() && address.contains(u':');
     facts.isInUserNamespace = config.containers && isInUserNamespace();
     facts.allowsNesting =

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/install/new_host.h"
 
-#include "agent/containers/native/layout.h"
 #include "agent/network/overlay/driver/docker_restart.h"
 #include "agent/node/firewall/host.h"
 #include "shared/os/files.h"
@@ -36,9 +35,7 @@ Result<void> prepareHost(const node::Config &config)
     // On a former node, Docker's containers may be on the overlay already.
     if (!firewall::savedOverlay(config) && isDockerInUse())
         QD_TRY(appendToFile(paths.state + network::kUnmanagedDockerFile, {}));
-    for (const char *name : {firewall::kAdmitsNodesFile, firewall::kAdmitsAnyoneFile})
-        QD_TRY(appendToFile(paths.state + name, {}));
-    QD_TRY(appendToFile(nativeruntime::Layout{paths.state}.strictMarker(), {}));
+    QD_TRY(firewall::storeAdmissionOfNewNode(config));
     return syncPath(paths.state);
 }
 

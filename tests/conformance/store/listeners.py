@@ -13,6 +13,7 @@ from qdtest import Case, main, program, proves, wait_for
 
 CLONE_NEWNET = 0x40000000
 PORTS = (7443, 2380)
+PEER_LISTENER = ("--listen-peer-urls", "https://127.0.0.201:2380")  # a single voter opens no peer port by itself
 TLS_RECORD_START = b"\x16\x03\x01"
 
 
@@ -35,7 +36,7 @@ class Listeners(Case):
         super().setUp()
         self.agent = BareAgent("listener", "127.0.0.201")
         self.addCleanup(self.agent.stop)
-        self.agent.init().start().await_health()
+        self.agent.init().start(*PEER_LISTENER).await_health()
 
     def accepts(self, port):
         try:

@@ -3,7 +3,7 @@
 import json
 import re
 import resource
-import ssl
+import socket
 
 from etcd_oracle import EtcdOracle
 from http_wire import Wire
@@ -79,9 +79,8 @@ class Statistics(Case):
             wait_for(lambda a=address: call(f"http://{a}:2379", "GET", "/v2/keys/old")[0] == 200, 5, "the key")
             self.assertEqual(call(f"http://{address}:4001", "GET", "/v2/keys/old"),
                              call(f"http://{address}:2379", "GET", "/v2/keys/old"))
-            # Members hear each other at two ports, too: the same certificate is shown at both.
-            shown = {ssl.get_server_certificate((address, port), timeout=10) for port in (2380, 7001)}
-            self.assertEqual(len(shown), 1)
+            with self.assertRaises(ConnectionRefusedError):  # it needs peer-old-port
+                socket.create_connection((address, 7001), timeout=10)
 
     @proves("E138", "E139")
     def test_2_a_leader_sends_and_a_follower_receives(self):
