@@ -15,13 +15,11 @@ namespace qd::scripting {
 namespace {
 
 using session::kBundleMark;
-using session::kOriginalComment;
 
 constexpr int kEsbuildTimeoutMs = 60'000;
 constexpr QLatin1String kMapComment("//# sourceMappingURL=data:application/json;base64,");
 constexpr QLatin1String kEntryName("quarterdeck-entry");
 constexpr auto kEachLine = QRegularExpression::MultilineOption;
-constexpr qsizetype kMaxStoredBytes = 512 << 10;
 
 bool isTypeScript(const QString &name)
 {
@@ -128,12 +126,16 @@ Result<QString> finishBundle(const Source &source, Translated script)
     return script.joined();
 }
 
-/// Makes one module, which becomes the body of the function that `head` starts.
-Result<Translated> linkModules(const Source &source, const QString &head, QStringList options = {})
+/// Makes one module, which becomes the body of the main function.
+Result<Translated> linkModules(const Source &source)
 {
-    options.append(
-        {"--bundle", "--format=esm", "--keep-names", "--tree-shaking=false",
-         "--supported:import-meta=false", "--banner:js=" + head});
+    QStringList options{
+        "--bundle",
+        "--format=esm",
+        "--keep-names",
+        "--tree-shaking=false",
+        "--supported:import-meta=false",
+        QStringLiteral("--banner:js=") + kBundleMark + kMainHead};
     options << "--supported:class-static-blocks=false"; // esbuild 0.17 bundles them wrongly
     // With the file as the entry, a module that imports it does not get a second copy.
     const QString file = directoryOf(source).absoluteFilePath(QFileInfo(source.name).fileName());
@@ -151,32 +153,6 @@ Result<Translated> linkModules(const Source &source, const QString &head, QStrin
     static const QRegularExpression exports(R"(^export (\{[^}]*\};\n\z|default ))", kEachLine);
     module->code.remove(exports).append("});\n");
     return module;
-}
-
-/// Nodes of release d7ef3b7e run only ES2016, without template literals in a bundle. So a newer
-/// script is stored in that form, with the original in a comment for all other nodes.
-Result<QString> withCopyForOlderNodes(const Source &source, const QString &original)
-{
-    const QString noTemplates = "--supported:template-literal=false";
-    QD_TRY_ASSIGN(
-        module, linkModules(source, kMainHead, {noTemplates, "--supported:dynamic-import=false"}));
-    const QStringList options{"--target=es2016", noTemplates, "--banner=" + kBundleMark};
-    auto copy = runEsbuild(source, options, module->joined());
-    QD_TRY(copy);
-    copy->code += kOriginalComment + QLatin1String(qCompress(original.toUtf8()).toBase64()) + u'\n';
-    return finishBundle(source, *copy);
-}
-
-/// Fails for a syntax error.
-Result<bool> runsOnOlderNodes(const Source &source)
-{
-    QD_TRY_ASSIGN(current, runEsbuild(source, {}, source.text));
-    const auto older = runEsbuild(
-        source,
-        {"--target=es2016", "--supported:optional-chain=true",
-         "--supported:nullish-coalescing=true"},
-        source.text);
-    return older && older->code == current->code && !source.name.endsWith(u".mjs");
 }
 
 } // namespace
@@ -216,7 +192,7 @@ bool hasAmbiguousAwait(const QString &text)
 
 Result<QString> bundleSource(const Source &source)
 {
-    QD_TRY_ASSIGN(module, linkModules(source, QString(kBundleMark) + kMainHead));
+    QD_TRY_ASSIGN(module, linkModules(source));
     return finishBundle(source, *module);
 }
 
@@ -234,17 +210,11 @@ Result<QString> bundleScript(const QString &file)
         return source.text;
     const Bundling bundling = bundlingOf(source);
     Result<QString> script = bundling == Bundling::None ? source.text : bundleSource(source);
-    if (!script && bundling == Bundling::Required)
+    if (script ? isBundle(*script) : bundling == Bundling::Required)
         return script;
-    const QString original = script.value_or(source.text);
-    if (!isBundle(original) && !os::findProgram("esbuild").isEmpty()) {
-        QD_TRY_ASSIGN(isPortable, runsOnOlderNodes(source));
-        if (*isPortable)
-            return original;
-    }
-    // Without the copy, an older node reports a syntax error, as it always has for such a script.
-    const QString both = withCopyForOlderNodes(source, original).value_or(original);
-    return both.toUtf8().size() <= kMaxStoredBytes ? both : original;
+    if (!os::findProgram("esbuild").isEmpty())
+        QD_TRY(runEsbuild(source, {}, source.text)); // reports a syntax error before the first run
+    return source.text;
 }
 
 QString runnableText(const QString &text)

@@ -6,7 +6,7 @@
 namespace qd::session {
 
 inline constexpr QLatin1String kBundleMark("/* Quarterdeck bundle, version 1 */");
-/// In a bundle for older nodes, starts the line that has the original script.
+/// Releases up to 0.5 stored an ES2016 bundle, with the original script in a line that starts so.
 inline constexpr QLatin1String kOriginalComment("\n//# quarterdeckOriginal=");
 
 /// The original script in an automation's bundle; `stored` itself if it has none.

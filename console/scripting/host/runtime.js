@@ -131,7 +131,7 @@
     let main = null;
 
     const runtime = Object.freeze({
-        library, define, addSourceMap, evaluate, framesOf,
+        library, define, addSourceMap, evaluate,
         start(args) {
             global.args = args;
             for (const name of Object.getOwnPropertyNames(library))

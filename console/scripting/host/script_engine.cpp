@@ -21,10 +21,10 @@ constexpr QLatin1String kCapturedCalls("const {cluster, delay, formatTime, task}
 
 QStringList builtInFiles(const ScriptOptions &options)
 {
-    QStringList files{"runtime",       "web_library",     "qt_additions", "encodings",
-                      "url",           "argument_checks", "formatting",   "system_calls",
-                      "promise_calls", "kube_calls",      "kv_calls",     "fleet_calls",
-                      "admin_calls",   "workflow_calls",  "extensions",   "dates"};
+    QStringList files{"runtime",         "web_library", "encodings",    "url",
+                      "argument_checks", "formatting",  "system_calls", "promise_calls",
+                      "kube_calls",      "kv_calls",    "fleet_calls",  "admin_calls",
+                      "workflow_calls",  "extensions",  "dates"};
     files.insert(1, "quickjs_additions"); // only a build with that engine has it
     files.append({"handles", "node_handles", "app_handles", "data_handles", "health_handles"});
     if (options.dryRun)

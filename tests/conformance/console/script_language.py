@@ -228,8 +228,8 @@ class ScriptLanguage(Case):
         self.assertEqual(done.returncode, 1)
         self.assertIn("install esbuild", done.stderr)
         self.assertEqual(self.lines("""const Map = 1, JSON = 2, nodes = cluster.nodes(); nodes.push({});
-            print(nodes.length, "%2 %1 %1".arg("$&").arg(2), new Error().lineNumber, new Error().fileName, {Map});
-            if (typeof require !== "undefined") require("fs");"""), ['2 2 $& $& 2 [stdin] {"Map":1}'])
+            print(nodes.length, {Map});
+            if (typeof require !== "undefined") require("fs");"""), ['2 {"Map":1}'])
 
     @proves()
     def test_scripts_that_were_translated_keep_working(self) -> None:
