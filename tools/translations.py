@@ -23,7 +23,7 @@ def source_messages() -> list[str]:
             ["/usr/lib/qt6/bin/lupdate", "-silent", "-I", ROOT, "-extensions", "cpp,h,qml", ROOT / "qml",
              ROOT / "console", ROOT / "shared/protocol/health", ROOT / "agent/node/health",
              ROOT / "shared/protocol/application", ROOT / "shared/protocol/planning",
-             ROOT / "shared/formats/kube/cluster_defaults.h", "-ts", output],
+             "-ts", output],
             check=True, capture_output=True)
         return sorted({source.text for source in ElementTree.parse(output).iter("source") if source.text})
 

@@ -19,7 +19,6 @@ Workspace {
         {"value": "doctor", "text": qsTr("Doctor"), "file": "DoctorPage.qml"},
         {"value": "alertReceiver", "text": qsTr("Alerts"), "file": "AlertsPage.qml"},
         {"value": "trash", "text": qsTr("Trash"), "file": "TrashPage.qml"},
-        {"value": "defaults", "text": qsTr("Defaults"), "file": "DefaultsPage.qml"},
         {"value": "exposure", "text": qsTr("Exposure"), "file": "ExposurePage.qml"}
     ]
 

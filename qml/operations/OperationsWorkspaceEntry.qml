@@ -6,7 +6,7 @@ WorkspaceEntry {
     title: qsTr("Operations")
     file: "OperationsWorkspace.qml"
     kinds: ["ingress", "route", "tlsCertificate", "address", "backup", "volume", "encryption",
-            "autonomy", "monitoring", "doctor", "alertReceiver", "trash", "defaults", "exposure"]
+            "autonomy", "monitoring", "doctor", "alertReceiver", "trash", "exposure"]
     group: "security"
     glyph: "M8 2 l5 2 v4 q0 4 -5 6 q-5 -2 -5 -6 v-4 z M6 8 l1.5 1.5 l2.5 -3"
     letter: "b"
@@ -18,9 +18,8 @@ WorkspaceEntry {
         page("volume", qsTr("Volumes"), "data", "folder", "5", {}),
         page("trash", qsTr("Trash"), "data", "trash", "q", {"tabOf": "volume"}),
         page("backup", qsTr("Backups"), "data", "save", "4", {}),
-        page("defaults", qsTr("Defaults"), "security", "check", ",", {"label": qsTr("Settings")}),
-        page("encryption", qsTr("Encryption"), "security", "lock", "6", {"tabOf": "defaults"}),
-        page("autonomy", qsTr("Autonomy"), "security", "unlink", "7", {"tabOf": "defaults"}),
+        page("encryption", qsTr("Encryption"), "security", "lock", "6", {"label": qsTr("Settings")}),
+        page("autonomy", qsTr("Autonomy"), "security", "unlink", "7", {"tabOf": "encryption"}),
         page("alertReceiver", qsTr("Alerts"), "observe", "bell", "0", {}),
         page("monitoring", qsTr("Monitoring"), "observe", "pulse", "8",
              {"tabOf": "alertReceiver"}),

@@ -42,7 +42,7 @@ Loader {
     function keyOf(name: string, letter: string): string {
         const initial = ({
             "applications": "A", "backup": "B", "tlsCertificate": "C", "doctor": "D",
-            "exposure": "E", "ingress": "I", "monitoring": "M", "network": "N", "defaults": "S",
+            "exposure": "E", "ingress": "I", "monitoring": "M", "network": "N", "encryption": "S",
             "trash": "T", "updates": "U", "volume": "V"
         })[name];
         return initial ? "⇧" + initial : letter.toUpperCase();

@@ -14,7 +14,7 @@ VIEWS = {
     "units": EMPTY, "fleet": "node-2", "containers": EMPTY, "images": EMPTY, "services": EMPTY, "network": "node-1",
     "ingress": NONE, "tlsCertificate": NONE, "exposure": NONE, "address": NONE, "volume": NONE, "trash": NONE,
     "backup": NONE, "alertReceiver": NONE, "automations": NONE, "monitoring": "node-1", "autonomy": "node-1",
-    "encryption": "Encryption: ", "defaults": "ephemeral-storage-limits",
+    "encryption": "Encryption: ",
 }
 
 
@@ -32,7 +32,7 @@ class NoQuorum(ConsoleCase, KubeCase):
         tour = [act for view, text in VIEWS.items()
                 for act in (f"go {view}", f"await {text}", "gone Loading", f"picture {view}")]
         console = self.start(
-            "await text: live", "go defaults", "await row: ", "go applications", "await wiki", "picture before",
+            "await text: live", "go applications", "await wiki", "picture before",
             "await No quorum", *tour,
             "go applications", "click row Unknown, wiki", "await #application.scale.wiki", "picture page")
         console.await_text("before")

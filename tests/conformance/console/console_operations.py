@@ -3,7 +3,7 @@
 import os
 
 from console import ConsoleCase
-from kube_case import KubeCase, container, manifest, pod, workload
+from kube_case import KubeCase, manifest, workload
 from local_cluster import LocalCluster
 from qdtest import main, proves
 
@@ -29,19 +29,6 @@ class Operations(ConsoleCase):
             "key 7", "await Checkpoint", "key 8", "await Metrics port: None", "await Last scrape",
         ], "--config", os.path.join(cluster.dir, "console"), "--profile", "local").finish()
         self.assertEqual([each["state"] for each in cluster.items("backup", "list")], ["complete"])
-
-
-class Defaults(ConsoleCase, KubeCase):
-    @proves()
-    def test_a_default_shows_what_it_affects_and_is_adopted(self) -> None:
-        self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/ephemeral-storage-limits-")
-        self.api.create(pod("limited", container(resources={"limits": {"ephemeral-storage": "1Mi"}})))
-        self.console(["await text: live", "key G", "key B", "await No routes", "key 7", "await Checkpoint",
-                      "click button Defaults", "await row: off", "click row off", "click button Adopt",
-                      "await It affects Pod/default/limited", "key Tab", "key Space", "await The default is adopted"],
-                     "--config", self.config_directory(), "--profile", "local").finish()
-        annotations = self.api.get("Namespace", "kube-system")["metadata"]["annotations"]
-        self.assertEqual(annotations["quarterdeck/ephemeral-storage-limits"], "on")
 
 
 class Backups(ConsoleCase, KubeCase):
