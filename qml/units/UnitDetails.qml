@@ -101,8 +101,7 @@ DetailPane {
                                                 && details.unit.startResult) || ""
                 exitCode: details.unit.exitCode > 0 ? details.unit.exitCode : -1
                 signalNumber: details.unit.exitSignal ?? 0
-                // An older agent reports neither a result nor restarts.
-                restarts: details.unit.result || details.unit.restarts ? details.unit.restarts : -1
+                restarts: details.unit.restarts ?? -1
             }
             LinkRow {
                 objectName: "unitOutdated"

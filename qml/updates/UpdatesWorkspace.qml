@@ -236,9 +236,7 @@ Workspace {
         visible: workspace.blocked
         kind: failed ? "error" : "loading"
         title: failed ? qsTr("Cannot read the update state") : qsTr("Loading the update state")
-        text: updates.loadError.includes("no collection")
-              ? qsTr("The agent on %1 is too old to manage updates. Upgrade it, or connect to "
-                     + "another node.").arg(workspace.session.nodeName) : updates.loadError
+        text: updates.loadError
         actionText: failed ? qsTr("Try again") : ""
         onAction: updates.reload()
     }

@@ -74,10 +74,8 @@ private Q_SLOTS:
         Desk desk;
         QVERIFY(openTraceTab(desk));
         QVERIFY(desk.says("nginx -s reload"));
-        Q_EMIT desk.client()
-            .stream("trace.capture")
-            ->ended({code::notFound, "There is no method \"trace.capture\"."});
-        QVERIFY(desk.says("too old to trace"));
+        Q_EMIT desk.client().stream("trace.capture")->ended({code::io, "The probe failed"});
+        QVERIFY(desk.says("The probe failed"));
         QVERIFY(!desk.accessible().contains("nginx -s reload"));
     }
 };

@@ -24,7 +24,7 @@ struct NodeRow : Node {
     }
     mutable Percentages usage{-1, -1, -1};
     mutable int podCount = -1;
-    mutable std::optional<ObjectState::State> word; ///< unless the agent is too old to have one
+    mutable std::optional<ObjectState::State> word; ///< once it has been reported
 };
 
 /// Collection `nodes`, with the columns below.

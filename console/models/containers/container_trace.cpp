@@ -2,7 +2,6 @@
 #include "console/models/containers/container_trace.h"
 
 #include "console/client/session/calls.h"
-#include "shared/net/rpc/unknown_method.h"
 #include "shared/os/replace_file.h"
 #include "shared/os/text_file.h"
 #include "shared/protocol/tracing/report.h"
@@ -38,8 +37,6 @@ void ContainerTrace::load(session::Client &client)
     m_stream = session::openStream(client, api::kTraceCapture, request);
     connect(m_stream.get(), &session::ByteStream::received, this, &ContainerTrace::receive);
     connect(m_stream.get(), &session::ByteStream::ended, this, [this](const Error &error) {
-        if (rpc::isUnknownMethod(error))
-            return setStatus(false, tr("The node's agent is too old to trace. Update the node."));
         setStatus(false, error.code.isEmpty() ? tr("The trace has ended.") : error.text());
     });
 }

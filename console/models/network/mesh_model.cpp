@@ -4,7 +4,6 @@
 #include "console/client/api/enable_mesh.h"
 #include "console/client/session/calls.h"
 #include "console/models/network/reachability.h"
-#include "shared/net/rpc/unknown_method.h"
 
 namespace qd::models {
 namespace {
@@ -58,7 +57,7 @@ QFuture<Result<QStringList>> MeshModel::fetchWarnings()
         .then(
             [this, calls = QPointer(calls())](
                 const Result<api::MeshStatus> &status) -> Result<QStringList> {
-                if (!calls || (!status && rpc::isUnknownMethod(status.error()))) // an older agent
+                if (!calls)
                     return QStringList();
                 QD_TRY(status);
                 m_members = status->members;

@@ -28,7 +28,7 @@ struct Finding {
 class Attention {
     Q_DECLARE_TR_FUNCTIONS(Attention)
 public:
-    /// The agent's problems, or for an agent without a health model, what the same rules find in
+    /// The agent's problems, or if they cannot be read, what the same rules find in
     /// the console's collections. Ranked.
     static health::Problems problems(const ClusterState &state);
     /// The rows of the list, in the window's language.

@@ -38,7 +38,7 @@ struct ClusterState {
     QList<RebootQueue> rebootLocks;
     QMap<QString, AccessEntry> certificates;
     QMap<QString, ObjectState> nodeStates; ///< by machine ID
-    /// Empty if the agent or the capture has no health model.
+    /// Empty if the problems cannot be read, as in a capture that lacks them.
     std::optional<QList<HealthProblem>> reported;
 };
 

@@ -17,7 +17,7 @@ struct HealthMirror {
 
     bool isSettled() const { return problems.isSettled && incidents.isSettled; }
 
-    /// Worst first. An older agent has no incidents, so they are then made from `fallback()`.
+    /// Worst first. A capture may lack incidents; they are then made from `fallback()`.
     health::Incidents ranked(const std::function<health::Problems()> &fallback) const
     {
         if (incidents.isSettled && incidents.rows.isEmpty())

@@ -9,14 +9,6 @@ namespace qd::models {
 void HealthSummary::follow(session::Client *client)
 {
     m_health.follow(client, invalidator());
-    disconnect(m_reconnection);
-    if (client) { // the next agent may be a newer one
-        m_reconnection = connect(client, &session::Client::stateChanged, this, [this](auto state) {
-            if ((m_unsupported || !m_health.incidents.error.isEmpty()) &&
-                state == session::Client::State::Connected)
-                Q_EMIT scopeChanged();
-        });
-    }
     refresh();
 }
 

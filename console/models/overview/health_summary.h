@@ -11,7 +11,7 @@ class HealthSummary : public qd::models::VisibleModel {
     Q_OBJECT
     QML_ELEMENT
     Q_PROPERTY(bool loading MEMBER m_isLoading NOTIFY changed)
-    /// The agent or the capture has no health model.
+    /// The problems cannot be read, as in a capture that lacks them.
     Q_PROPERTY(bool unsupported MEMBER m_unsupported NOTIFY changed)
     Q_PROPERTY(int errors MEMBER m_errors NOTIFY changed)
     Q_PROPERTY(int warnings MEMBER m_warnings NOTIFY changed)
@@ -46,7 +46,6 @@ private:
     QVariantMap m_summaryByApplication;
     QList<Incident> m_ranked;
     HealthMirror m_health;
-    QMetaObject::Connection m_reconnection;
 };
 
 } // namespace qd::models

@@ -2,7 +2,6 @@
 #include "console/models/pods/pod_logs.h"
 
 #include "console/client/app_methods/log_tail.h"
-#include "shared/net/rpc/unknown_method.h"
 
 namespace qd::models {
 namespace {
@@ -103,7 +102,7 @@ void PodLogs::reload()
         return follow();
     Q_EMIT changed();
     m_pastTask = readPast().spawn(this, [this](const Result<void> &read) {
-        if (!read && read.error().code != code::unsupported && !rpc::isUnknownMethod(read.error()))
+        if (!read && read.error().code != code::unsupported)
             m_pastProblems += read.error().text();
         m_awaitsPast = false;
         m_mergeTimer.start();

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/ui/terminal/node_shell.h"
 
-#include "shared/net/rpc/unknown_method.h"
-
 namespace qd::terminal {
 
 NodeShell::NodeShell(session::Client &client, Target target)
@@ -38,10 +36,6 @@ void NodeShell::open()
     connect(m_stream.get(), &ShellStream::finished, this, [this](const Result<int> &status) {
         if (status)
             setPhase(Ended, exitMessage(*status));
-        else if (rpc::isUnknownMethod(status.error()))
-            setPhase(
-                Ended,
-                tr("The agent on %1 is too old to open a shell. Use SSH.").arg(m_target.nodeName));
         else
             setPhase(Ended, status.error().text());
         hangUp();

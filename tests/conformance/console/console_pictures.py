@@ -25,7 +25,7 @@ QT_TIMING_WARNINGS = re.compile(
 STATES = {
     "nodes-empty": "No nodes", "nodes-loading": "Loading nodes", "nodes-error": "Cannot load nodes",
     "units-empty": "No units", "units-loading": "Loading units", "units-error": "Cannot load units",
-    "units-of-node-old": "does not support this request", "units-of-node-lost": "Cannot load units",
+    "units-of-node-lost": "Cannot load units",
     "raft-empty": "No members", "raft-loading": "Loading members", "raft-error": "Cannot load members",
     "store-empty": "The store is empty", "store-loading": "Loading the store",
     "store-error": "Cannot read the store",

@@ -322,26 +322,6 @@ Scene overtaken(const char *name)
     return out;
 }
 
-/// A node whose agent knows nothing of its own units.
-Scene tooOld(const char *name)
-{
-    return {
-        QString::fromLatin1(name),
-        QStringLiteral("normal"),
-        [](Stage &stage, demo::DemoConnector &connector) {
-            stage.go(QStringLiteral("units"));
-            connector.client()->failNext(
-                QStringLiteral("nodeUnits"),
-                Error{
-                    code::notFound,
-                    QStringLiteral("There is no collection \"nodeUnits\"."),
-                    {},
-                    nullptr});
-            stage.session().engine()->setNodeId(stage.session().nodes()->keyAt(1));
-        },
-        {QStringLiteral("await does not support")}};
-}
-
 QList<Scene> nodeUnitScenes()
 {
     return {
@@ -349,7 +329,6 @@ QList<Scene> nodeUnitScenes()
         ofNode("units-of-node-details", "normal", 0, 29),
         ofNode("units-of-node-hostile", "hostile", 0, 40),
         ofNode("units-of-node-lost", "hostile", 1, -1),
-        tooOld("units-of-node-old"),
         ofNode(
             "units-of-node-stop", "normal", 0, 29,
             {QStringLiteral("key T"), QStringLiteral("await Stop this unit")}),
