@@ -59,7 +59,7 @@ Column {
         width: parent.width
         visible: count > 0 && !notices.isBrief
         session: notices.actions.session
-        application: incidents.isFlat ? "" : notices.details.key // as released --drive files expect
+        application: notices.details.key
     }
     Banner {
         objectName: "application.deployment"

@@ -11,7 +11,7 @@ Grid {
     required property PodsModel pods
     // See ApplicationDetails.
     required property var info
-    property bool showsObjects: Preferences.value("drive/former", false)
+    property bool showsObjects: false
     readonly property alias addresses: addresses
     readonly property var services: overview.info.services ?? []
     readonly property var volumes: overview.info.volumes ?? []

@@ -92,8 +92,7 @@ GridLayout {
                 UiButton {
                     objectName: "application.rollBack." + row.point.id
                     visible: row.point.kind === "deployment"
-                    text: Preferences.value("drive/former", false) ? qsTr("Roll back…")
-                                                                   : qsTr("Compare…")
+                    text: qsTr("Compare…")
                     ghost: true
                     onClicked: timeline.actions.deployer().rollBackTo(
                                    timeline.actions.app.historyKey,

@@ -47,8 +47,6 @@ Workspace {
             verbs.deployer().begin("deploy", "", key || "form");
         else
             workspace.openPage(parts.slice(0, 2).join("/"), parts[2] ?? "");
-        if (!parts[2] && Preferences.value("drive/former", false))
-            workspace.wantsPage = false;
     }
 
     title: qsTr("Applications")
@@ -100,7 +98,7 @@ Workspace {
         id: health
 
         session: workspace.session
-        active: workspace.visible && !Preferences.value("drive/former", false)
+        active: workspace.visible
     }
     Permission {
         id: mayDeploy
@@ -198,7 +196,7 @@ Workspace {
         rowActions: [logs, openShell, verbs.restart, verbs.stop, verbs.start, verbs.edit,
                      verbs.upgrade, verbs.backup, verbs.restore, verbs.follow, verbs.revisions,
                      verbs.remove]
-        activatesOnClick: workspace.visible && !Preferences.value("drive/former", false)
+        activatesOnClick: workspace.visible
         onActivated: key => workspace.openPage(key, "")
         onShownKeyChanged: {
             if (table.shownKey !== "" && table.shownKey !== workspace.pageKey)

@@ -15,8 +15,6 @@ UiDialog {
     property string mode
     property string key
     property bool searchesCharts: false
-    // For a --drive file of an earlier release.
-    property bool isFormer: false
     readonly property bool isCompose: dialog.applications?.current.source === "compose"
     readonly property int stage: flow.stage
     readonly property bool danger: mode === "remove"
@@ -25,7 +23,7 @@ UiDialog {
     readonly property bool hasFailed: stage === DeployFlow.Finished && flow.error !== ""
     readonly property bool hasDeployed: stage === DeployFlow.Finished && !hasFailed && !danger
     // Without fields, differences or a log, it needs little space.
-    readonly property bool isCompact: (danger || stage >= DeployFlow.Running) && !isFormer
+    readonly property bool isCompact: (danger || stage >= DeployFlow.Running)
                                       && !(danger && objects.checked) && flow.log === ""
     readonly property bool lacksQuorum: !!flow.session?.staleness.noQuorum
     readonly property bool isDemo: Array.from(Qt.application.arguments).includes("--demo")
@@ -40,9 +38,8 @@ UiDialog {
             return dialog.open();
         form.load({});
         git.attempted = flow.acmeEmail = "";
-        dialog.isFormer = Preferences.value("drive/former", false);
         backsUp.checked = restores.checked = upgrades.checked = objects.checked = false;
-        rollsBack.checked = !dialog.isFormer;
+        rollsBack.checked = true;
         dialog.switchTo(mode, key, source);
     }
     function rollBackTo(key: string, source: string, revision: int): void {
@@ -354,7 +351,6 @@ UiDialog {
             session: flow.session as ConsoleSession
             visible: dialog.showsFields && !dialog.browses
             sources: helper
-            editsLines: dialog.isFormer
             namespaces: Array.from(mayDeploy.namespaces)
             onAccepted: dialog.submit()
             onSearchRequested: {
@@ -392,7 +388,7 @@ UiDialog {
                 steps: flow.steps
                 folds: objects.visible && !objects.checked
                 usesTitles: (dialog.danger || dialog.stage >= DeployFlow.Running)
-                            && !dialog.isFormer && !objects.checked
+                            && !objects.checked
                 onChosen: index => list.selected = index
             }
             DiffView {
@@ -420,7 +416,7 @@ UiDialog {
             id: objects
 
             objectName: "deploy.objects"
-            visible: dialog.stage >= DeployFlow.Review && !dialog.isFormer
+            visible: dialog.stage >= DeployFlow.Review
                      && Array.from(flow.steps).some(step => step.isFolded)
             text: dialog.stage === DeployFlow.Review
                   ? qsTr("Show the objects and their differences") : qsTr("Show the objects")
@@ -541,7 +537,7 @@ UiDialog {
                 objectName: "cancelButton"
                 primary: dialog.stage === DeployFlow.Finished && !flow.error
                          && !(outcome.visible && outcome.link)
-                text: dialog.stage >= (dialog.isFormer ? DeployFlow.Finished : DeployFlow.Running)
+                text: dialog.stage >= DeployFlow.Running
                       || git.isBusy ? qsTr("Close") : qsTr("Cancel")
                 onClicked: dialog.close()
             }

@@ -14,7 +14,6 @@ RowLayout {
     // The only ones that the user may deploy to. Empty: any.
     required property var namespaces
     property string source
-    property bool editsLines: false
     property var values: ({})
     // From DeploySources.inspectCompose(). The variables outlast a syntax error.
     property var compose: ({})
@@ -232,7 +231,7 @@ RowLayout {
 
                 width: grid.width
                 session: form.session
-                domains: !form.editsLines && (form.isForm || form.isCompose)
+                domains: form.isForm || form.isCompose
                          && form.values.domain || ""
                 onAccepted: form.accepted()
             }
@@ -249,7 +248,6 @@ RowLayout {
                 visible: form.isForm || form.isCompose
                 sources: form.sources
                 name: "variables"
-                editsLines: form.editsLines
                 masksByName: form.isCompose // the form's are not stored as secrets
                 addLabel: qsTr("New variable, or pasted lines")
                 text: form.values.variables ?? ""
@@ -265,7 +263,6 @@ RowLayout {
                 visible: form.isForm || form.isGit
                 sources: form.sources
                 name: "secrets"
-                editsLines: form.editsLines
                 addLabel: form.isForm ? qsTr("New secret, or pasted lines")
                           : qsTr("GIT_USERNAME and GIT_PASSWORD, or a variable of the Compose file")
                 text: form.values.secrets ?? ""

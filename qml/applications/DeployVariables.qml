@@ -12,8 +12,6 @@ Column {
     required property string addLabel
     property string text
     property bool masksByName: false
-    // For --drive files of 0.2, which are always in English: one editor has all the lines.
-    property bool editsLines: false
     // By name: {fallback, isRequired, label} of those that a file uses, and a template's
     // {label, choices}.
     property var used: ({})
@@ -53,7 +51,7 @@ Column {
         text: list.name === "secrets" ? qsTr("Secrets") : qsTr("Variables")
     }
     Repeater {
-        model: list.editsLines ? 0 : Math.min(list.names.length, list.maxRows)
+        model: Math.min(list.names.length, list.maxRows)
 
         Column {
             id: row
@@ -112,31 +110,11 @@ Column {
         visible: list.names.length > list.maxRows
         text: qsTr("and %1 more").arg(list.names.length - list.maxRows)
     }
-    Loader {
-        active: list.editsLines
-        visible: active
-        sourceComponent: CodeEditor {
-            objectName: "deploy." + list.name
-            width: list.width
-            height: 120
-            label: list.name === "secrets" ? "Secrets: NAME=VALUE, shown only while you edit them"
-                                           : "Variables: NAME=VALUE on each line"
-            text: list.text
-            area.color: list.name !== "secrets" || area.activeFocus ? Theme.text : "transparent"
-            onKeyed: event => {
-                event.accepted = event.key === Qt.Key_Tab;
-                if (event.accepted)
-                    area.nextItemInFocusChain().forceActiveFocus(Qt.TabFocusReason);
-            }
-            onEdited: text => area.activeFocus && list.edited(text)
-        }
-    }
     DeployField {
         id: adder
 
         objectName: "deploy." + list.name
         width: list.width
-        visible: !list.editsLines
         label: list.addLabel
         example: "NAME=value"
         onEdited: text => adder.value = text

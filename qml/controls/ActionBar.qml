@@ -14,8 +14,8 @@ Flow {
     property bool folds: true
     // Of the menu's button, which otherwise has only its icon.
     property string menuText: bar.buttons.length === 0 ? qsTr("Actions") : ""
-    // The --drive files of earlier releases expect a button for each.
-    property bool showsAll: Preferences.value("drive/former", false)
+    // See unfoldFor().
+    property bool showsAll: false
     readonly property var buttons: bar.showsAll || !bar.folds
         ? bar.offered : bar.offered.filter(verb => !verb.danger).slice(0, 3)
     readonly property var others: bar.offered.filter(verb => !bar.buttons.includes(verb))
@@ -28,7 +28,7 @@ Flow {
     function unfoldFor(text: string): void {
         const label = text.replace(/^button:? | \[disabled\]$/g, "");
         bar.showsAll = bar.showsAll || bar.others.some(verb => text === "#" + verb.objectName
-            || verb.text.startsWith(label) || verb.hint.startsWith(label));
+            || verb.text.startsWith(label));
     }
 
     objectName: "actionBar"

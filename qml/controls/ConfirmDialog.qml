@@ -39,9 +39,6 @@ UiDialog {
         confirm.open();
         typed.forceActiveFocus();
     }
-    function prefill(): void {
-        typed.text = confirm.subject;
-    }
     function act(): void {
         if (!confirm.matches)
             return;

@@ -50,7 +50,6 @@ Popup {
             anchors.fill: parent
             // A dialog that any click dismisses, such as the palette, has nothing to lose.
             active: dialog.visible && dialog.closePolicy === Popup.CloseOnEscape
-                    && !Preferences.value("drive/former", false)
             sourceComponent: DraftGuard { frame: dialog.background.parent }
         }
     }

@@ -139,10 +139,8 @@ Item {
         else
             drainDialog.askMany(keys);
     }
-    // For the Updates workspace, where the --drive files of earlier releases type no name.
     function reboot(keys: var): void {
         rebootDialog.askMany(keys);
-        rebootDialog.prefill();
     }
     function show(kind: string, key: string): void {
         actions.session.showObject(kind, "", actions.nodes.nameOfNode(key));

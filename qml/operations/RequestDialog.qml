@@ -28,7 +28,7 @@ FormDialog {
         dialog.subject = subject;
         dialog.parameters = action.initial.call(action, row);
         dialog.errorText = "";
-        dialog.expanded = Preferences.value("drive/former", false);
+        dialog.expanded = false;
         action.fields.forEach(field => dialog.setValue(field.name, dialog.initialText(field)));
         dialog.entries = action.fields;
         dialog.open();

@@ -79,10 +79,8 @@ OperationsPage {
         collection: "volumes"
         emptyText: qsTr("No volumes. A node creates one when a pod first uses a claim.")
         nameOf: row => row.claim || row.name
-        // Released --drive files may await a disabled button.
         Component.onCompleted: Array.from(volumes.actions).forEach(action => {
-            action.isShown = Qt.binding(() => Preferences.value("drive/former", false)
-                                        || Boolean(volumes.row && action.applies(volumes.row)));
+            action.isShown = Qt.binding(() => Boolean(volumes.row && action.applies(volumes.row)));
         })
         columns: [
             {"title": qsTr("State"), "field": "state", "kind": "state", "width": 130},

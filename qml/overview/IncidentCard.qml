@@ -10,9 +10,7 @@ Rectangle {
     required property var row
     required property ProblemFixes fixes
     property bool expanded: true
-    // Only the rule's own button.
-    property bool isFlat: false
-    readonly property var choices: card.isFlat ? [] : card.row.choices ?? []
+    readonly property var choices: card.row.choices ?? []
     // -1 if every choice loses data.
     readonly property int safest: Array.from(card.choices).findIndex(choice => !choice.losesData)
     readonly property bool showsChoices: card.expanded && card.choices.length > 0

@@ -14,11 +14,7 @@ Column {
         .filter(row => Array.from(row.applications ?? []).includes(list.application))
     readonly property int count: list.rows.length
     readonly property int maxCards: 2
-    // The files of acts of earlier releases expect every problem and its button.
-    readonly property bool isFlat: list.count > 0 && !list.application
-        && Array.from(Qt.application.arguments).includes("--drive")
-        && Preferences.value("drive/former", false)
-    property bool showsAll: list.isFlat
+    property bool showsAll: false
     property string chosenId
     readonly property int chosen: Math.max(0, list.rows.findIndex(row => row.id === list.chosenId))
     readonly property HealthSummary health: HealthSummary {
@@ -58,7 +54,6 @@ Column {
             width: list.width
             row: list.rows[index] ?? {"tone": Tone.Neutral, "title": ""}
             fixes: remedies
-            isFlat: list.isFlat
             expanded: index === list.chosen
             onExpansionWanted: list.chosenId = row.id
             Keys.onUpPressed: list.focusCard(index - 1)

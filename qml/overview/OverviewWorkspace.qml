@@ -164,7 +164,7 @@ Workspace {
             }
             Column {
                 // Its button would compete with those of an outage.
-                visible: !(workspace.summary.errors > 0) || problems.isFlat
+                visible: !(workspace.summary.errors > 0)
 
                 NextSteps {
                     width: page.width

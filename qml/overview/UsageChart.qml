@@ -44,7 +44,6 @@ Item {
     // CPU is a percentage of this: the capacity, or else one core.
     readonly property real fullMillicores: chart.capacity > 0 ? chart.capacity : 1000
     readonly property bool showsPercent: chart.resource === "cpu"
-                                         && !Preferences.value("drive/former", false)
     readonly property real peak: Math.max(...chart.lines.map(line => Math.max(-1, ...line)))
     // A round number above the peak, or the capacity if the usage comes near it.
     readonly property real ceiling: {

@@ -116,8 +116,7 @@ ActionBar {
         applies: actions.possible.includes(verb)
         enabled: actions.isAllowed(verb)
         refusal: actions.refusalOf(verb)
-        // Released --drive files know Delete by its hint.
-        text: danger && actions.showsAll ? hint : entry[0]
+        text: entry[0]
         shortcut: entry[3]
         hint: `${entry[0]} (${entry[3]})`
         onTriggered: actions.begin(verb)

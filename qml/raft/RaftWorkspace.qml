@@ -16,9 +16,7 @@ Workspace {
     readonly property bool majority: workspace.raft.reachableCount >= workspace.raft.needed
     readonly property bool onEtcd: workspace.raft.usesExternalEtcd
     readonly property bool shown: workspace.raft.total > 0
-    // The --drive files of earlier releases expect the figures.
-    property bool wantsFigures: Preferences.value("raft/figures",
-                                                  Preferences.value("drive/former", false))
+    property bool wantsFigures: Preferences.value("raft/figures", false)
     readonly property bool showsFigures: workspace.wantsFigures && !workspace.onEtcd
 
     function scroll(by: real): void {

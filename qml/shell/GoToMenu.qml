@@ -26,9 +26,7 @@ UiDialog {
         spacing: Theme.sm
         focus: true
         Keys.onPressed: event => {
-            // In earlier releases, and so in their --drive files, Shift made no difference.
-            const isShifted = event.modifiers === Qt.ShiftModifier
-                            && !Preferences.value("drive/former", false);
+            const isShifted = event.modifiers === Qt.ShiftModifier;
             const entry = menu.stack.views.find(
                 one => isShifted && one.keys === "G ⇧" + event.text.toUpperCase())
                 ?? menu.stack.views.find(one => one.letter === event.text.toLowerCase());

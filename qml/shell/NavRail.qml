@@ -17,8 +17,7 @@ Rectangle {
 
     // The item Pods opens the Kubernetes view at its pods. Later it returns to where you were.
     function open(name: string): void {
-        if (name === "pods" && !rail.stack.find(name).workspace
-                && !Array.from(Qt.application.arguments).includes("--drive"))
+        if (name === "pods" && !rail.stack.find(name).workspace)
             rail.stack.showObject("kube", "pods", "");
         else
             rail.stack.go(name);
@@ -87,10 +86,9 @@ Rectangle {
                         alerts: group.isOpen ? 0 : rail.stack.problemsIn(group.views)
                         emphasized: group.hasCurrent
                         Accessible.role: Accessible.Link
-                        // A second click closes it, except for a --drive file.
+                        // A second click closes it.
                         onClicked: {
-                            group.isOpen = !group.isOpen || rail.stack.view !== group.views[0]
-                                || Array.from(Qt.application.arguments).includes("--drive");
+                            group.isOpen = !group.isOpen || rail.stack.view !== group.views[0];
                             rail.stack.go(group.views[0].name);
                         }
                     }

@@ -123,19 +123,9 @@ FocusScope {
         if (stack.online)
             stack.go([stack.view?.name ?? "", remembered, stack.names[0]].find(n => stack.has(n)));
     }
-    // For --drive files: the view whose sidebar item has or had this accessible text or #name, even
-    // in a closed group. Qt 6.4 reports the items as buttons.
+    // For --drive files: the view whose sidebar item has this accessible text or #name, even in a
+    // closed group. Qt 6.4 reports the items as buttons.
     function viewOf(text: string): var {
-        const names = (group, title) => text === "#group." + group || text === title
-            || (text.startsWith("link: ") && title.startsWith(text.slice(6).split(",")[0]));
-        if (names("workloads", "Workloads"))
-            return stack.find("pods");
-        if (names("cluster", "Cluster"))
-            return stack.find("nodes");
-        if (names("security", "Users and security"))
-            return stack.find("access");
-        if (names("observe", "Logs and health"))
-            return stack.find("events");
         const label = text.replace(/^(tab|button): /, "");
         return stack.views.find(view => {
             const count = label.includes(",") ? stack.problemsIn([view]) : 0;
@@ -146,7 +136,7 @@ FocusScope {
         });
     }
     function hasTab(text: string): bool {
-        return /:|^#| and /.test(text) && !!stack.viewOf(text);
+        return /:|^#/.test(text) && !!stack.viewOf(text);
     }
     // Takes a view's name, or the text of viewOf().
     function open(text: string): bool {
@@ -154,12 +144,6 @@ FocusScope {
         if (view)
             stack.go(view.name);
         return !!view;
-    }
-    // Release 0.1 opened on Nodes, so its --drive files expect that table without going there.
-    function landOnNodes(target: string): bool {
-        return stack.history.join() === "overview"
-            && /^(row|cell|table|column header)\b|^(ready|lost), |Filter nodes/.test(target)
-            && stack.open("nodes");
     }
 
     // Deferred, so that a go() right after connecting creates only its own workspace.

@@ -270,11 +270,10 @@ private Q_SLOTS:
     {
         QTest::addColumn<QByteArray>("control");
         QTest::addColumn<QString>("role");
-        QTest::addColumn<QString>("declared");
         const auto add = [](const QByteArray &type, const char *name, const char *role,
                             const char *declared) {
-            QTest::newRow(declared) << type + " { Accessible.role: Accessible." + name
-                                    << QString(role) << QString(declared);
+            QTest::newRow(declared)
+                << type + " { Accessible.role: Accessible." + name << QString(role);
         };
         add("AbstractButton", "PageTab", "button", "tab");
         add("AbstractButton", "Link", "button", "link");
@@ -288,7 +287,6 @@ private Q_SLOTS:
     {
         QFETCH(const QByteArray, control);
         QFETCH(const QString, role);
-        QFETCH(const QString, declared);
         Desk desk;
         QQmlComponent component(qmlEngine(desk.window()));
         component.setData(
@@ -300,10 +298,6 @@ private Q_SLOTS:
         QVERIFY2(probe, qPrintable(component.errorString()));
         QVERIFY2(desk.accessible().contains(" " + role + ": Probe"), qPrintable(desk.accessible()));
         QVERIFY(window::placeOf(desk.window(), role, "Probe"));
-#if QT_VERSION >= QT_VERSION_CHECK(6, 5, 0) // earlier releases had this role there
-        QVERIFY(window::searchableText(desk.window()).contains(" " + declared + ": Probe"));
-        QVERIFY(window::placeOf(desk.window(), declared, "Probe"));
-#endif
     }
 
     void undoWorksFromTheKeyboardAndTheToast()

@@ -572,6 +572,7 @@ private Q_SLOTS:
         desk.press(Qt::Key_Down);
         desk.click("updates.reboot");
         QVERIFY(desk.says("Reboot this node?"));
+        desk.type(desk.client().data().nodes[0].name);
         desk.click("confirmButton");
         QTRY_COMPARE(desk.client().calls().count("update.reboot"), 1);
         QCOMPARE(desk.sent("update.reboot", "node").toString(), desk.client().data().nodes[0].id);
@@ -633,14 +634,13 @@ private Q_SLOTS:
         QVERIFY(desk.says("button: node-3")); // it rolled back, so it is among the tiles
     }
 
-    void anOldAgentAndAFailedUploadAreExplained()
+    void aFailedReadAndAFailedUploadAreExplained()
     {
         UpdatesDesk desk;
         QVERIFY(desk.connected());
-        desk.client().failNext(
-            "releases", {code::notFound, "There is no collection \"releases\".", {}, {}});
+        desk.client().failNext("releases", {code::io, "The store failed", {}, {}});
         desk.stage.go("updates");
-        QVERIFY(desk.says("is too old to manage updates"));
+        QVERIFY(desk.says("Cannot read the update state"));
         desk.stage.go("nodes");
         desk.stage.go("updates");
         QVERIFY(desk.says("1 of 3 nodes run"));

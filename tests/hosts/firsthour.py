@@ -81,7 +81,8 @@ class Templates(WindowCase):
         self.assertCountEqual([re.findall("title: (.*)", text)[0] for text in texts if "ranOn:" in text],
                               [*fields, "Node-RED"])
         self.desk.run("qdctl cluster create --name lab root@10.0.0.11")
-        self.desk.drive({title: ["exact", *choose(title), *acts, *APPLY, "click button Close"]
+        self.desk.drive({title: [*choose(title), *acts, *APPLY, "click button Close",
+                                 "click #application.page.closeDetails"]
                          for title, acts in fields.items()}, "--profile lab")
         self.desk.run("qdctl certificate ca >ca.pem")
         self.assertIn("401", self.desk.run(f"{CURL} https://blog.example.com/", 22))
@@ -101,7 +102,7 @@ class Templates(WindowCase):
             with self.subTest(expected):
                 self.assertIn(expected, self.desk.run(command))
         self.desk.drive({"healthy": [
-            "exact", "click button Hide these steps", "await No problems found", "await wordpress, Running",
+            "click button Hide these steps", "await No problems found", "await wordpress, Running",
             "gone No data", "click #view.overview"]}, "--profile lab")
 
 

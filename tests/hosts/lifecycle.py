@@ -187,7 +187,7 @@ FINISH = ["await All steps are complete", "picture complete", "click #provision.
 # One run of the console, in this order. Each stage after the first opens its own workspace.
 STAGES = {
     "create": [
-        "exact", "picture start", "click #start.create", *fill("provision.machines", "10.0.0.11 10.0.0.12 10.0.0.13"),
+        "picture start", "click #start.create", *fill("provision.machines", "10.0.0.11 10.0.0.12 10.0.0.13"),
         *fill("provision.user", "admin"), *fill("provision.packages", "~/dist"), *fill("provision.name", "lab"), NEXT,
         *trust("10.0.0.11"), *SUDO, *trust("10.0.0.12"), *trust("10.0.0.13"), *START, "await Joining",
         "picture joining", "go nodes", "await 3 of 3 ready"],
@@ -196,7 +196,7 @@ STAGES = {
         *fill("deploy.file", f"{SOURCE}/tests/hosts/ledger-compose.yaml"), *fill("deploy.domain", DOMAIN),
         "click button Show plan", "await Review the plan", "picture plan", "click button Apply",
         "await All steps are complete", "click button Close", "await Running, ledger", f"await https://{DOMAIN}"],
-    "invite": ["go access", "click button Invite user", *fill("request.name", "vera"),
+    "invite": ["go access", "click button Invite user", *fill("request.name", "vera"), "click #request.more",
                *fill("request.address", "10.0.0.12"), "key Return",  # node-1 is gone by the time that she pairs
                "await dialog: Invitation", "picture invitation", "key Escape"],
     "backup": [
@@ -266,7 +266,7 @@ class Restore(Lifecycle):
         self.hosts[1].power_off()
         confirm = [*START, "await Turn off the original cluster", "type restored", "picture confirm", "key Return"]
         self.desk.drive({"restore": [
-            "exact", "click #start.restore", *fill("provision.machines", "10.0.0.12 10.0.0.13"),
+            "click #start.restore", *fill("provision.machines", "10.0.0.12 10.0.0.13"),
             *fill("provision.user", "admin"), *fill("provision.packages", "~/dist"),
             *fill("provision.target", "/mnt/backup"), *fill("provision.password", "wrong"), "picture form", NEXT,
             *trust("10.0.0.12"), *SUDO, *trust("10.0.0.13"), *confirm,

@@ -201,7 +201,7 @@ class Wizard(FromConsole):
     def test_an_address_is_enough(self) -> None:
         archives.unpack_console(self.desk)
         self.desk.drive({"create": [
-            "exact", "click #start.create", *fill("provision.machines", "admin@10.0.0.11"), "picture form", NEXT,
+            "click #start.create", *fill("provision.machines", "admin@10.0.0.11"), "picture form", NEXT,
             *trust("10.0.0.11"), *SUDO, *START, "await Creating the cluster", "go nodes", "await 1 of 1 ready"]})
 
 

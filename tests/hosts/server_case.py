@@ -19,7 +19,7 @@ def first_hour(uses_acme: bool) -> dict[str, list[str]]:
     """The acts of the tutorial's first part, by its headings. The keyboard only enters text."""
     return {
         "Create the cluster": [
-            "exact", "click button Create a cluster", "await Cluster name", "type admin@10.0.0.11",
+            "click button Create a cluster", "await Cluster name", "type admin@10.0.0.11",
             "click #provision.name", "key Ctrl+A", "type lab", "picture server", "click button Check machines",
             "click button Trust and connect", "await Password for sudo", f"type {PASSWORD}", "click button Unlock",
             "await Checks passed", "click button Create", "await Nothing runs here yet"],

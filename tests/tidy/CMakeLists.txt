@@ -5,7 +5,6 @@ qd_python_test(tidy_user_guide SCRIPT user_guide.py LABEL tidy)
 qd_python_test(tidy_event_kinds SCRIPT event_kinds.py LABEL tidy)
 qd_python_test(tidy_layers SCRIPT layers.py LABEL tidy)
 qd_python_test(tidy_systems SCRIPT systems.py LABEL tidy)
-qd_python_test(tidy_former_labels SCRIPT former_labels.py LABEL tidy)
 qd_python_test(tidy_unity_groups SCRIPT test_unity_groups.py LABEL tidy)
 qd_python_test(tidy_unwinding SCRIPT unwinding.py LABEL tidy)
 qd_python_test(tidy_mutants SCRIPT ../simulation/operations/mutants.py LABEL tidy

@@ -1,24 +1,15 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/common/application_words.h"
 
-#include "console/models/common/preferences.h"
 #include "shared/protocol/health/wording.h"
 
 #include <QRegularExpression>
 
 namespace qd::models {
-namespace {
-
-bool isFormerDriveFile()
-{
-    return Preferences::instance().value("drive/former", false).toBool();
-}
-
-} // namespace
 
 QString ApplicationWords::name(const QString &key)
 {
-    return isFormerDriveFile() ? key : health::shortName(key);
+    return health::shortName(key);
 }
 
 QString ApplicationWords::withName(QString text, const QString &key)
@@ -35,13 +26,11 @@ QString ApplicationWords::plain(QString text)
 {
     static const QRegularExpression kind(
         "(^|: |Waiting for )(?:Deployment|StatefulSet|DaemonSet|Job)/(?=[a-z0-9])");
-    return isFormerDriveFile() ? text : health::plainWords(text.replace(kind, "\\1"));
+    return health::plainWords(text.replace(kind, "\\1"));
 }
 
 QString ApplicationWords::cpu(qint64 millicores)
 {
-    if (isFormerDriveFile())
-        return QString::number(millicores) + u'm';
     return QString::number(double(millicores) / 10, 'f', millicores < 100 ? 1 : 0) + u'%';
 }
 

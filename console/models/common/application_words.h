@@ -12,14 +12,13 @@ class ApplicationWords : public QObject {
     QML_ELEMENT
     QML_SINGLETON
 public:
-    /// "shop" for "shop/shop". A --drive file of an earlier release gets the key.
+    /// "shop" for "shop/shop".
     Q_INVOKABLE static QString name(const QString &key);
     /// Replaces each mention of the application's key by its name().
     Q_INVOKABLE static QString withName(QString text, const QString &key);
-    /// As health::plainWords(), and "web" for "Deployment/web". A --drive file of an earlier
-    /// release gets the text.
+    /// As health::plainWords(), and "web" for "Deployment/web".
     Q_INVOKABLE static QString plain(QString text);
-    /// In percent of one core. A --drive file of an earlier release gets millicores.
+    /// In percent of one core.
     static QString cpu(qint64 millicores);
 };
 

@@ -13,7 +13,6 @@ qt_add_resources(qd_window translations PREFIX /quarterdeck/translations BASE ${
 
 file(GLOB scenes CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/qml/*/scenes.json)
 qt_add_resources(qd_window scenes PREFIX /quarterdeck/scenes BASE ${CMAKE_SOURCE_DIR}/qml FILES ${scenes})
-qt_add_resources(qd_window labels PREFIX /quarterdeck BASE automation FILES automation/former_labels.txt)
 
 # The manual has the same place relative to the program in a build and in an installation.
 find_program(QD_MKDOCS mkdocs HINTS /usr/bin REQUIRED)

@@ -58,10 +58,10 @@ class Console:
 
 
 class ConsoleCase(Case):
-    def console(self, acts, *options, exact=True):
+    def console(self, acts, *options):
         folder = tempfile.mkdtemp(prefix="qd-console-")
         self.addCleanup(shutil.rmtree, folder, ignore_errors=True)
-        console = Console(folder, ["exact", *acts] if exact else acts, *options)
+        console = Console(folder, acts, *options)
         self.addCleanup(console.end)
         return console
 

@@ -250,7 +250,7 @@ class Live(IngressCase, ApplicationsCase):
     @proves()
     def test_helm_in_the_tab_of_a_kubeconfig(self) -> None:
         self.play("key Ctrl+Shift+P", "await Section", "key O", "await Open a kubeconfig", f"type {self.kubeconfig()}",
-                  "key Return", "await Context: test", "click button Connect", "gone Users and security",
+                  "key Return", "await Context: test", "click button Connect", "gone #group.security",
                   "click button Applications", *deploy("Helm", name="guest", chart=self.chart()), *PLAN, *APPLY,
                   "await Running, guest")
         self.assertIsNotNone(self.api.get("Deployment", "greeter"))

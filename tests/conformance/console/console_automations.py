@@ -36,7 +36,7 @@ class Automations(ConsoleCase):
             "await schedule Mon", "click #automations.automations", "key Home", "click button Remove",
             "click #submitButton", "await No automations",
             "go script", "click #automateScript", "key Ctrl+A", "type From Editor.js", "key Return", "gone untitled.js",
-            "click #automateScript", "await More options", "click #submitButton", "await idle, from-editor, manual",
+            "await More options", "click #submitButton", "await idle, from-editor, manual",
         ], "--config", os.path.join(cluster.dir, "console"), "--profile", "local")
         console.finish()
         self.assertNotIn("qrc:", console.said())

@@ -100,7 +100,7 @@ class Confined(ConsoleCase):
     def test_0_the_overview_leads_on_and_an_invitation_offers_the_namespaces(self) -> None:
         self.cluster.ctl("certificate", "issuer", "cluster")
         self.console(
-            ["await Nothing runs here yet", "picture overview", "click #next.backup", "await Set a backup target",
+            ["await Nothing runs here yet", "picture overview", "go backup", "await Set a backup target",
              "key 2", "await SHA-256", "gone BEGIN CERTIFICATE", "picture issuer", "go access", "click #access.invite",
              "await Sees the whole cluster", "type kn7x8", "click #choose.namespaces", "click menu item staging",
              "await Sees the applications", "picture invite", "click #submitButton", "await Save kubeconfig"],

@@ -54,7 +54,7 @@ class ConsoleWithContainers(ConsoleCase):
             "click link Ingress and network", "gone pane: Overview",
             "click button Network", "await 2 of 2 nodes ready",
             "click button Test reachability", "await 2 of 2 paths reachable", "picture network",
-            "click link Workloads", "click button Images", "await No images",
+            "click #view.images", "await No images",
             "key I", "await field: File", f"type {archive}", "key Return",
             "await Imported tool:1", "await 1 image, 2 copies", "picture images",
             "key Ctrl+0", "await No containers",

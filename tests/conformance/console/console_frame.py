@@ -9,27 +9,9 @@ from qdtest import main, proves
 
 
 class Frame(ConsoleCase):
-    def demo(self, acts: list[str], exact: bool = True) -> Console:
+    def demo(self, acts: list[str]) -> Console:
         config = self.enterContext(tempfile.TemporaryDirectory())
-        return self.console(acts, "--demo", "--profile", "harbour", "--config", config, exact=exact)
-
-    def replay(self, name: str) -> str:
-        acts = (Path(__file__).parent / "drive" / f"{name}.drive").read_text(encoding="utf-8")
-        console = self.demo(acts.splitlines(), exact=False)
-        console.finish()
-        return console.text("end")
-
-    @proves()
-    def test_a_drive_file_of_the_first_release(self) -> None:
-        self.assertIn("field: Filter loaded keys, or go to a path [focus]", self.replay("bd92175"))
-
-    @proves()
-    def test_a_drive_file_of_the_second_release(self) -> None:
-        self.assertIn("Details of hello.service", self.replay("3c7ed355"))
-
-    @proves()
-    def test_a_drive_file_for_the_sidebar_of_ten_entries(self) -> None:
-        self.assertIn("heading: Certificates", self.replay("baea79e2"))
+        return self.console(acts, "--demo", "--profile", "harbour", "--config", config)
 
     @proves()
     def test_automate_continues_after_saving(self) -> None:
@@ -38,19 +20,15 @@ class Frame(ConsoleCase):
                    "await field: Name = report"]).finish()
 
     @proves()
-    def test_the_keys_and_moved_controls_of_the_first_release(self) -> None:
-        self.assertIn("field: Private key file (empty: use ssh-agent) = id_rsa", self.replay("bd92175-keys"))
-
-    @proves()
-    def test_g_and_a_letter_still_leave_the_journal_and_fleet(self) -> None:
+    def test_g_and_a_letter_leave_the_journal_and_fleet(self) -> None:
         self.demo(["await text: live", "key Ctrl+6", "await #journal", "key G", "key F", "await #fleet",
                    "key G", "await dialog: Go to", "key Escape", "gone dialog: Go to", "key G", "type j",
-                   "await #journal", "key /", "key G", "await = g"], exact=False).finish()
+                   "await #journal", "key /", "key G", "await = g"]).finish()
 
     @proves()
     def test_groups_add_up_badges_and_lead_to_their_views(self) -> None:
         console = self.demo([
-            "await link: Workloads, problems", "click #group.workloads", "click #view.units", "await #units.table",
+            "await button: Pods, problems", "click #view.units", "await #units.table",
             "click #units.filter", "type hello", "await Filter units = hello", "picture open",
             "click #view.backup", "await button: Backups [selected]", "await #view.units", "picture closed",
             "click #group.security", "await button: Access [selected]", "picture unfolded", "key Alt+Left",
@@ -67,6 +45,11 @@ class Frame(ConsoleCase):
     def test_an_unknown_workspace_is_an_error(self) -> None:
         with self.assertRaisesRegex(AssertionError, 'Unknown workspace "typo"'):
             self.demo(["go typo"]).finish()
+
+    @proves()
+    def test_an_unknown_command_is_an_error(self) -> None:
+        with self.assertRaisesRegex(AssertionError, r'line 1 \(typo\).*Unknown command "typo". Available: await'):
+            self.demo(["typo"]).finish()
 
     @proves()
     def test_the_file_dialog_offers_a_name_and_saves_on_a_click(self) -> None:

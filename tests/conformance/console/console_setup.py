@@ -142,7 +142,7 @@ class Running(IngressCase, DeployCase):
         self.play(*start, SUBMIT, "await WORD is required", "picture git")
         self.assertEqual(self.cluster.items("automation", "list"), [])
         self.play(*start, *fill(secrets="WORD=sesame"), SUBMIT, "await #application.page",
-                  *start, SUBMIT, "await shop/shop exists")
+                  "click #application.page.closeDetails", *start, SUBMIT, "await shop/shop exists")
         self.assertEqual(self.variable("shop", "WORD"), "sesame")
         self.assertEqual(len(self.cluster.items("automation", "list")), 1)
 

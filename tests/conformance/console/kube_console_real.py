@@ -162,7 +162,7 @@ class RealCluster(ConsoleCase):
         console = self.open(self.real.guest_kubeconfig, [
             "click button Connect", "await text: Forbidden",
             *choose("Node", "v1"), "await row: mock", "await cannot be watched", "key Home",
-            "await Delete (Del) [disabled]", "picture role",
+            "await button: Delete [disabled]", "picture role",
             *choose("Pod", "v1"), "await row: Running, a-shell", "picture pods", "key Home", "await Details of a-shell",
             "key 4", "await ready>", "type hello", "await HELLO"])
         self.assertRegex(console.await_text("role"), r"button: Edit(?!.*disabled)")

@@ -84,16 +84,19 @@ class Health(KubeCase):
                     console.kill()
         self.assertEqual(status, 0, incident)
 
+    def incidents(self):
+        return json.loads(self.cluster.ctl("cluster", "health", "--json", check=False).stdout)["incidents"]
+
     def incident_of(self, problem):
-        incidents = json.loads(self.cluster.ctl("cluster", "health", "--json", check=False).stdout)["incidents"]
-        return next(each for each in incidents if problem["id"] in each["problems"])
+        return next(each for each in self.incidents() if problem["id"] in each["problems"])
 
     def start_console(self, problem, incident):
         script = Path(self.cluster.dir, "health.drive")
         texts = [incident["summary"], incident["cause"].split(" · ")[0]]
         if problem["rule"] == "node.silent":
             texts.append("1 not ready")  # the Nodes tile
-        script.write_text("".join(f"await {text}\n" for text in texts))
+        is_folded = incident["id"] not in [each["id"] for each in self.incidents()[:2]]  # two have a card
+        script.write_text("click #incidents.more\n" * is_folded + "".join(f"await {text}\n" for text in texts))
         return subprocess.Popen([program("quarterdeck"), "--drive", script, "--config", f"{self.cluster.dir}/console",
                                  "--profile", "local"], env={**os.environ, "QT_QPA_PLATFORM": "offscreen"})
 

@@ -87,8 +87,7 @@ QAccessible::Role roleInQt64(const QAccessibleInterface &item)
 }
 
 struct Item {
-    QString role;         ///< the same with every version of Qt
-    QString declaredRole; ///< earlier releases showed this one with Qt 6.5 and later
+    QString role; ///< the same with every version of Qt
     QString name;
     QString value;
     QAccessible::State state;
@@ -113,7 +112,6 @@ void walk(QAccessibleInterface *item, const QRect &view, int depth, QList<Item> 
         return;
     Item found{
         roleName(roleInQt64(*item)),
-        roleName(item->role()),
         oneLine(item->text(QAccessible::Name)),
         {},
         item->state(),
@@ -125,7 +123,7 @@ void walk(QAccessibleInterface *item, const QRect &view, int depth, QList<Item> 
         found.state.disabled = !quick->isEnabled();
     // Qt 6.4 ignores a button's role, and `click button Logs` must not hit a sidebar group.
     if (item->object() && item->object()->objectName().startsWith("group."))
-        found.role = found.declaredRole = roleName(QAccessible::Link);
+        found.role = roleName(QAccessible::Link);
     if (item->role() == QAccessible::EditableText)
         found.value = oneLine(item->text(QAccessible::Value));
     if (found.value.isEmpty() && item->textInterface())
@@ -156,9 +154,9 @@ QList<Item> itemsOf(QWindow *window)
     return out;
 }
 
-QString lineOf(const Item &item, const QString &role)
+QString lineOf(const Item &item)
 {
-    QString line = QString(item.depth * 2, u' ') + role + ": " + item.name;
+    QString line = QString(item.depth * 2, u' ') + item.role + ": " + item.name;
     if (!item.value.isEmpty() && item.value != item.name)
         line += " = " + item.value;
     return line + marks(item.state) + u'\n';
@@ -170,18 +168,7 @@ QString accessibleText(QWindow *window)
 {
     QString out;
     for (const Item &item : itemsOf(window))
-        out += lineOf(item, item.role);
-    return out;
-}
-
-QString searchableText(QWindow *window)
-{
-    QString out;
-    for (const Item &item : itemsOf(window)) {
-        out += lineOf(item, item.role);
-        if (item.declaredRole != item.role)
-            out += lineOf(item, item.declaredRole);
-    }
+        out += lineOf(item);
     return out;
 }
 
@@ -192,8 +179,8 @@ QQuickItem *itemWithText(QQuickItem &root, const QStringList &texts)
     walk(
         QAccessible::queryAccessibleInterface(&root), {-kFar, -kFar, 2 * kFar, 2 * kFar}, 0, items);
     for (const Item &item : std::as_const(items)) {
-        const QString lines = lineOf(item, item.role) + lineOf(item, item.declaredRole);
-        if (std::ranges::any_of(texts, [&](const QString &text) { return lines.contains(text); }))
+        const QString line = lineOf(item);
+        if (std::ranges::any_of(texts, [&](const QString &text) { return line.contains(text); }))
             return qobject_cast<QQuickItem *>(item.object);
     }
     return nullptr;
@@ -204,8 +191,7 @@ std::optional<QPointF> placeOf(QWindow *window, const QString &role, const QStri
     const QList<Item> items = itemsOf(window);
     const Item *best = nullptr;
     for (const Item &item : items) {
-        const bool hasRole = item.role == role || item.declaredRole == role;
-        if (!hasRole || item.state.disabled || !item.name.startsWith(name))
+        if (item.role != role || item.state.disabled || !item.name.startsWith(name))
             continue;
         const bool whole = item.name == name;
         if (!best || whole || best->name != name)

@@ -16,9 +16,6 @@ namespace qd::window {
 /// focus). Items that cannot be seen are left out.
 QString accessibleText(QWindow *window);
 
-/// The same, with a second line for each button that Qt 6.5 and later give another role.
-QString searchableText(QWindow *window);
-
 /// The first item in `root` whose line has one of the texts, even if it is scrolled out of view.
 QQuickItem *itemWithText(QQuickItem &root, const QStringList &texts);
 

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/ui/window/automation/driver.h"
 
-#include "console/models/common/preferences.h"
 #include "console/ui/window/automation/accessible_text.h"
-#include "console/ui/window/automation/former_labels.h"
 #include "console/ui/window/automation/hands.h"
 #include "shared/base/invalid.h"
 #include "shared/os/text_file.h"
@@ -18,8 +16,8 @@ namespace {
 /// Between two acts, so that the window has drawn what the last one did.
 constexpr int kTurnMs = 40;
 const qint64 kDeadlineMs = 1000LL * qMax(60, qEnvironmentVariableIntValue("QD_DRIVE_TIMEOUT"));
-/// An act that has waited this long is also read as one of an earlier release.
-constexpr qint64 kFormerAfterMs = 600;
+/// An act that has waited this long also looks at what is folded or scrolled away.
+constexpr qint64 kUncoverAfterMs = 600;
 
 /// The topmost visible item with this object name. "a.b" also finds an item "b" inside an item "a".
 QQuickItem *findControl(QQuickItem *item, const QString &name)
@@ -62,7 +60,7 @@ QPointF scrollTo(const QQuickItem &item)
     return item.mapToScene(centre);
 }
 
-/// What a release showed at once may now be in a menu, among Raft's figures, or below a picture.
+/// An act's target may be in a menu, among Raft's figures, or further down.
 void uncover(QWindow *window, const QString &act, const QStringList &texts)
 {
     for (const char *name : {"#actionBar", "#raft"}) {
@@ -84,15 +82,6 @@ bool callWorkspaces(QWindow *window, const char *function, const QString &text)
         QMetaObject::invokeMethod(
             stack, function, Q_RETURN_ARG(bool, result), Q_ARG(QString, text));
     return result;
-}
-
-/// Whether a G would reach the Journal or Fleet view, and not a text field in it.
-bool hadKeyG(QWindow *window)
-{
-    const QObject *const focus = window->focusObject();
-    const QVariant readOnly = focus ? focus->property("readOnly") : QVariant();
-    return (controlOf(window, "#journal") || controlOf(window, "#fleet")) &&
-           (!readOnly.isValid() || readOnly.toBool());
 }
 
 /// "ROLE NAME" as lines of accessible text. A role may have two words: "menu item".
@@ -126,8 +115,6 @@ Result<QStringList> Driver::read(const QString &file)
 void Driver::play(Done done)
 {
     m_done = std::move(done);
-    // Views that have changed more than their labels then behave as in earlier releases.
-    models::Preferences::instance().setValue("drive/former", m_lines.value(0) != u"exact");
     m_turn.start();
 }
 
@@ -149,15 +136,13 @@ void Driver::step()
         return;
     }
     const QString line = m_lines.at(m_at);
-    const auto acted = tryLine(line);
+    const auto acted = tryAct(line.section(u' ', 0, 0), line.section(u' ', 1));
     const QString place = QStringLiteral("line %1 (%2)").arg(m_at + 1).arg(line);
     if (!acted) {
         finish(fail(acted.error().during(place)));
     } else if (*acted) {
-        m_substitutes = m_substitutes.mid(1);
-        m_at += m_substitutes.isEmpty() ? 1 : 0;
+        ++m_at;
         m_waitedMs = 0;
-        m_reworded.clear();
         // What was awaited may be gone a turn later.
         if (m_at < m_lines.size() && m_lines.at(m_at).startsWith(QLatin1String("picture ")))
             step();
@@ -171,53 +156,17 @@ void Driver::step()
     }
 }
 
-bool Driver::shows(const QString &text, bool orFormerly) const
+bool Driver::shows(const QString &text, bool orHiddenView) const
 {
-    const QString shown = searchableText(m_window);
-    const auto isShown = [&](const QString &label) {
-        return shown.contains(label) || (orFormerly && callWorkspaces(m_window, "hasTab", label));
-    };
-    return controlOf(m_window, text) || isShown(text) || std::ranges::any_of(m_reworded, isShown);
-}
-
-Result<bool> Driver::tryLine(const QString &line)
-{
-    const auto attempt = [this](const QString &act) {
-        return tryAct(act.section(u' ', 0, 0), act.section(u' ', 1));
-    };
-    const auto lastPlace = m_lastPlace;
-    auto acted = attempt(m_substitutes.value(0, line));
-    if ((m_isExact && !line.startsWith(u"click #")) || m_waitedMs < kFormerAfterMs ||
-        !m_substitutes.isEmpty())
-        return acted;
-    for (const QStringList &acts : currentActs(line)) {
-        if (!acted || *acted || m_lastPlace != lastPlace) // a click takes two turns
-            break;
-        acted = attempt(acts.first());
-        if (acted && *acted)
-            m_substitutes = acts;
-    }
-    return acted;
+    return controlOf(m_window, text) || accessibleText(m_window).contains(text) ||
+           (orHiddenView && callWorkspaces(m_window, "hasTab", text));
 }
 
 Result<bool> Driver::tryAct(const QString &verb, const QString &rest)
 {
-    if (verb == u"exact") {
-        m_isExact = true;
-        models::Preferences::instance().setValue("drive/former", false);
-        return true;
-    }
-    const bool isLate = m_waitedMs >= kFormerAfterMs;
-    if (!m_isExact && (verb == u"gone" ? m_waitedMs <= kTurnMs : m_waitedMs == kFormerAfterMs)) {
-        for (const QString &label : verb == u"click" ? clickTargets(rest) : QStringList{rest})
-            m_reworded += currentLabels(label);
-    }
-    if (isLate && !m_isExact)
-        callWorkspaces(m_window, "landOnNodes", rest);
+    const bool isLate = m_waitedMs >= kUncoverAfterMs;
     if (isLate && (verb == u"click" || (verb == u"await" && !shows(rest, true))))
-        uncover(
-            m_window, rest,
-            (verb == u"click" ? clickTargets(rest) : QStringList{rest}) + m_reworded);
+        uncover(m_window, rest, verb == u"click" ? clickTargets(rest) : QStringList{rest});
     if (verb == QLatin1String("await"))
         return shows(rest, isLate);
     if (verb == QLatin1String("gone"))
@@ -234,9 +183,7 @@ Result<bool> Driver::tryAct(const QString &verb, const QString &rest)
         return true;
     }
     if (verb == QLatin1String("key")) {
-        const bool isFormer = !m_isExact && rest.toUpper() == u"G" && hadKeyG(m_window) &&
-                              !usesGoToMenu(m_lines.mid(m_at + 1));
-        if (!hands::press(m_window, isFormer ? "Shift+G" : rest))
+        if (!hands::press(m_window, rest))
             return invalid(QStringLiteral("Unknown key \"%1\"").arg(rest));
         return true;
     }
@@ -248,7 +195,7 @@ Result<bool> Driver::tryAct(const QString &verb, const QString &rest)
     }
     return invalid(
         QStringLiteral(
-            "Unknown command \"%1\". Available: await, gone, click, go, key, type, picture, exact")
+            "Unknown command \"%1\". Available: await, gone, click, go, key, type, picture")
             .arg(verb));
 }
 
@@ -260,14 +207,14 @@ Result<bool> Driver::clickOn(const QString &what)
     std::optional<QPointF> place;
     if (const QQuickItem *control = controlOf(m_window, what); control && control->isEnabled())
         place = scrollTo(*control);
-    const QStringList targets = clickTargets(what) + m_reworded;
+    const QStringList targets = clickTargets(what);
     for (const QString &target : targets) {
         if (!place)
             place = placeOf(m_window, target.section(": ", 0, 0), target.section(": ", 1));
     }
-    // The sidebar used to show every workspace.
+    // A view's sidebar item may be in a closed group.
     for (const QString &target : what.startsWith(u'#') ? QStringList{what} : targets) {
-        if (!place && m_waitedMs >= kFormerAfterMs && callWorkspaces(m_window, "open", target))
+        if (!place && m_waitedMs >= kUncoverAfterMs && callWorkspaces(m_window, "open", target))
             return true;
     }
     if (!place || std::exchange(m_lastPlace, place) != place)

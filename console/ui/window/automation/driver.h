@@ -22,7 +22,6 @@ namespace qd::window {
 ///     key SEQUENCE          Ctrl+K, Return ...
 ///     type TEXT             the rest of the line, key by key
 ///     picture NAME          NAME.png and NAME.txt in the file's folder
-///     exact                 labels and keys of earlier releases no longer apply
 ///
 /// `await`, `gone` and `click` also take `#NAME`, the objectName of a visible control.
 /// Empty lines and those with # are skipped. An act begins when the one before it is done.
@@ -38,10 +37,9 @@ public:
 private:
     void step();
     /// True when the act is done; an error when it cannot be.
-    Result<bool> tryLine(const QString &line);
     Result<bool> tryAct(const QString &verb, const QString &rest);
     Result<bool> clickOn(const QString &what);
-    bool shows(const QString &text, bool orFormerly) const;
+    bool shows(const QString &text, bool orHiddenView) const;
     void finish(const Result<void> &result);
 
     QWindow *m_window;
@@ -50,9 +48,6 @@ private:
     qsizetype m_at = 0;
     qint64 m_waitedMs = 0;
     std::optional<QPointF> m_lastPlace; ///< of the item to click, in the previous turn
-    QStringList m_reworded;             ///< what the label of this act may read today
-    QStringList m_substitutes;          ///< the remaining acts that replace this one
-    bool m_isExact = false;
     QTimer m_turn;
     Done m_done;
 };
