@@ -1119,6 +1119,8 @@ interface DeployRequest {
     upgrade?: boolean;
     /** Asks the registries whether tags have moved. */
     pull?: boolean;
+    /** Consents to routes, shared data and internal networks that a project of 0.5 did not have. */
+    acceptChanges?: boolean;
     /** The seconds in which it must become healthy; 600 by default. */
     timeout?: number;
 }

@@ -82,9 +82,6 @@ Task<QString> Adoption::run()
         }
     };
     QD_CO_TRY_ASSIGN(proposal, co_await definition::propose(m_client, trial));
-    // The plan may only warn of these, because it does not know that Docker's containers will stop.
-    if (!proposal->plan.portConflicts.isEmpty())
-        co_return fail(code::conflict, proposal->plan.portConflicts.first());
     QD_CO_TRY(co_await review(*draft, proposal->plan));
     QD_CO_TRY_ASSIGN(kept, co_await m_claims.kept());
     const bool isCopied = m_record.stage == stage::kCopied && m_isUntouched && !kept->isEmpty();
@@ -168,12 +165,8 @@ Task<Draft> Adoption::convert()
     if (*host)
         input.options.host = std::make_shared<compose::Host>(
             withExternalVolumes(**host, m_claims.ns, m_comparison.externalVolumes));
-    QD_CO_TRY_ASSIGN(
-        isolates, co_await deploy::hasIsolation(m_client, m_claims.ns, m_application.name));
-    input.options.isolates = *isolates;
     auto draft = co_await definition::open(m_client, m_claims.ns, m_application.name);
     QD_CO_TRY(draft);
-    // It has Docker's defaults on any cluster, because those of 0.2 upload no data.
     QD_CO_TRY(definition::convertCompose(*draft, input));
     draft->definition.settings.overrides = overridesOf(m_comparison);
     draft->note = "Adopted from Docker";

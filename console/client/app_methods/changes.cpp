@@ -2,6 +2,7 @@
 // The operations that deploy a new revision.
 #include "console/client/app_methods/target.h"
 #include "console/client/app_sources/pipeline.h"
+#include "shared/formats/kube/isolation.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/protocol/application/domains.h"
 #include "shared/protocol/application/settings.h"
@@ -68,7 +69,7 @@ Task<definition::Connection> findClient(const Target *target, QString name)
     other.name = name.section(u'/', -1);
     other.ns = name.contains(u'/') ? name.section(u'/', 0, -2) : QString();
     QD_CO_TRY(require(isDnsLabel(other.ns) || name == other.name, "Invalid namespace in " + name));
-    if (name.endsWith(u"/*"))
+    if (name == isolation::kEveryClient || name.endsWith(u"/*"))
         co_return definition::Connection{name, {}, QList<StringMap>(1)};
     QD_CO_TRY(co_await findApplication(&other));
     QD_CO_TRY(require(other.key() != target->key(), "Name two different applications"));

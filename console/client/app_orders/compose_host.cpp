@@ -3,7 +3,6 @@
 
 #include "console/client/app_orders/project_origin.h"
 #include "console/client/compose/host.h"
-#include "shared/formats/kube/cluster_defaults.h"
 #include "shared/formats/kube/compose_mounts.h"
 #include "shared/formats/kube/compose_sharing.h"
 #include "shared/formats/kube/docker_view.h"
@@ -144,20 +143,6 @@ Task<> findOtherDirectories(kubeclient::Client client, QStringList others, compo
     co_return {};
 }
 
-/// A user who sees no namespaces continues as the namespace's projects were deployed.
-Task<bool> hasDefault(
-    kubeclient::Client client, QString ns, QList<QJsonObject> namespaces, kube::SwitchName name)
-{
-    const auto isOn = [name](const QJsonObject &each) { return kube::isAdopted(each, name); };
-    for (const QJsonObject &each : std::as_const(namespaces)) {
-        if (stringAt(each, "metadata.name") == u"kube-system")
-            co_return isOn(each);
-    }
-    auto listing = client.list(kube::resourceOf(kube::Kind::Service), {.ns = ns});
-    QD_CO_TRY_ASSIGN(services, co_await listing);
-    co_return std::ranges::any_of(services->items, isOn);
-}
-
 Task<QStringList> traefikViewsIn(kubeclient::Client client, QString ns)
 {
     auto listing = client.list(kube::resourceOf(kube::Kind::Deployment), {.ns = ns});
@@ -192,12 +177,6 @@ composeHost(kubeclient::Client client, QString ns, bool hasLocalPaths)
     partners.removeAll(ns);
     if (hasLocalPaths && !partners.isEmpty())
         QD_CO_TRY(co_await findOtherDirectories(client, partners, &host));
-    auto askingForHost = hasDefault(client, ns, *namespaces, "docker-host");
-    QD_CO_TRY_ASSIGN(isAdopted, co_await askingForHost);
-    host.isAdopted = *isAdopted;
-    auto askingForSettings = hasDefault(client, ns, *namespaces, "compose-settings");
-    QD_CO_TRY_ASSIGN(obeysSettings, co_await askingForSettings);
-    host.obeysSettings = *obeysSettings;
     QD_CO_TRY_ASSIGN(traefikViews, co_await traefikViewsIn(client, ns));
     host.traefikViews = *traefikViews;
     QD_CO_TRY_ASSIGN(nodes, co_await visibleObjects(client, resourceOf(Kind::Node)));

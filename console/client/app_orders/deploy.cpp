@@ -37,11 +37,11 @@ Task<QList<QJsonObject>> ownedObjects(Client client, Application application, ku
     co_return co_await ownedObjects(&cluster, application, type.kindName);
 }
 
-Task<bool> hasIsolation(Client client, QString ns, QString name)
+Task<bool> isQuarterdeck(Client client)
 {
-    ClientTarget cluster(client, ns);
-    const Application application{ns, name};
-    co_return co_await hasIsolation(&cluster, application);
+    const kubeclient::Request request{"GET", "/version"}; // every user may read it
+    QD_CO_TRY_ASSIGN(server, co_await client.send(request));
+    co_return kube::stringAt(server->object, "gitVersion").endsWith(u"+quarterdeck");
 }
 
 Task<QList<QJsonObject>> keptSecrets(Client client, Application application)

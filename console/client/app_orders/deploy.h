@@ -20,8 +20,8 @@ const kube::Resource &claimResource();
 Task<QList<QJsonObject>>
 ownedObjects(kubeclient::Client client, Application application, kube::Resource type);
 
-/// Whether the cluster has the default "network-isolation".
-Task<bool> hasIsolation(kubeclient::Client client, QString ns, QString name);
+/// False for another Kubernetes, which gets portable objects and no isolation.
+Task<bool> isQuarterdeck(kubeclient::Client client);
 
 /// These run readRevisions(), planChanges() and planDeletion() in this client.
 Task<QList<Revision>> revisions(kubeclient::Client client, Application application);

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/app_orders/project_origin.h"
 
-#include "shared/formats/kube/cluster_defaults.h"
 #include "shared/formats/kube/json.h"
-#include "shared/formats/kube/status.h"
 
 #include <QFileInfo>
 #include <QSet>
@@ -90,26 +88,6 @@ Task<QStringList> checkOrigin(kubeclient::Client client, compose::Project projec
             "its own name, with \"name:\" in its file or with -p. If it is the same project, "
             "give the name %1 explicitly")
             .arg(project.name, from, services.join(", ")));
-}
-
-Task<bool> hasDockerDefaults(kubeclient::Client client, QString ns, QString name)
-{
-    const auto isOn = [](const QJsonObject &object) {
-        return kube::isAdopted(object, "docker-defaults");
-    };
-    auto reading = client.get(kube::resourceOf(kube::Kind::Namespace), {}, "kube-system");
-    const auto switches = co_await reading;
-    if (switches && isOn(*switches))
-        co_return true;
-    if (!switches && !kube::hasReason(switches.error(), "Forbidden") &&
-        !kube::hasReason(switches.error(), "NotFound"))
-        co_return fail(switches.error());
-    const Application app{ns, name, "compose"};
-    auto stored = co_await ownedObjects(client, app, kube::resourceOf(kube::Kind::Service));
-    if (stored && stored->isEmpty())
-        stored = co_await ownedObjects(client, app, claimResource());
-    QD_CO_TRY(stored);
-    co_return stored->isEmpty() ? !switches : std::ranges::any_of(*stored, isOn);
 }
 
 } // namespace qd::deploy

@@ -75,6 +75,8 @@ QJsonObject overrideOf(const QList<Override> &settings)
         } else if (setting.field == field::kReplicas) { // Docker requires that the two agree
             service["scale"] = text.toInt();
             kube::setAt(service, "deploy.replicas", text.toInt());
+        } else if (setting.field == field::kUpdateOrder) {
+            kube::setAt(service, "deploy.update_config.order", text);
         } else if (!text.startsWith(u"quarterdeck.invalid/")) { // only the cluster has that image
             service[setting.field] = text;
         }

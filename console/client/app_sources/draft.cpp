@@ -125,6 +125,7 @@ Result<Draft> rollbackTo(const QList<deploy::Revision> &history, qsizetype index
     const deploy::Revision &revision = history.at(index);
     Draft draft{next->definition, next->definition, history.first()};
     draft.note = deploy::kGoBackNote + QString::number(revision.number);
+    draft.isRollback = true;
     draft.images = revision.application.images;
     draft.adjust = [recorded = next->objects](Objects &objects) { objects = recorded; };
     draft.warnings = next->notes;

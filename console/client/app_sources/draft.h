@@ -19,7 +19,8 @@ struct Draft {
     QStringList services;      ///< only these are taken from `project`; empty: all
     bool keepsInactive = true; ///< the deployed services of inactive profiles
 
-    bool isImport = false; ///< it replaces all settings, but names no restriction
+    bool isImport = false;   ///< it replaces all settings, but names no restriction
+    bool isRollback = false; ///< from rollbackTo()
 
     QString note;     ///< of the revision
     StringMap images; ///< as deploy::Application::images

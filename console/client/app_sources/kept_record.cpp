@@ -6,6 +6,7 @@
 #include "console/client/app_transfers/unfinished_adoption.h"
 #include "shared/formats/kube/status.h"
 #include "shared/protocol/api/app_task.h"
+#include "shared/protocol/application/earlier_choices.h"
 #include "shared/protocol/application/record.h"
 #include "shared/protocol/application/restrictions.h"
 #include "shared/protocol/application/settings.h"
@@ -138,7 +139,12 @@ planRemoval(Client client, deploy::Application app, deploy::Removal removal, boo
     last.images.insert(*adopted);
     const bool isNeeded = !restrictionsOf(draft->definition).isEmpty() ||
                           (isCompose && (!rowsOf(lasting).isEmpty() || !last.images.isEmpty()));
-    if (draft->last.number == 0 || (!exists && !isNeeded))
+    // The next deployment must still find out what this one lacked.
+    Result<bool> isEarlier = isCompose && hasEarlierChoices(last.objects);
+    if (*isEarlier)
+        isEarlier = co_await deploy::isQuarterdeck(client);
+    QD_CO_TRY(isEarlier);
+    if (draft->last.number == 0 || (!exists && !isNeeded && !*isEarlier))
         co_return plan;
     plan->warnings += storeIn(last, draft->definition);
     QJsonObject secret = deploy::encodeRevision(last, 0);

@@ -12,9 +12,11 @@
 #include "console/client/session/calls.h"
 #include "shared/formats/kube/isolation.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/status.h"
 #include "shared/protocol/api/methods/certificates.h"
 #include "shared/protocol/api/methods/ingress.h"
 #include "shared/protocol/application/databases.h"
+#include "shared/protocol/application/earlier_choices.h"
 #include "shared/protocol/application/point.h"
 #include "shared/protocol/application/record.h"
 #include "shared/protocol/application/restrictions.h"
@@ -146,14 +148,53 @@ Result<void> checkRoutesRemain(const Draft &draft, const QList<Change> &changes)
     return {};
 }
 
-bool canIsolate(const Draft &draft)
+Task<bool> getsIsolation(Client client, Draft draft)
 {
+    if (!matchesWhole(draft.definition.source.kind, "compose|form"))
+        co_return false;
+    if (std::ranges::any_of(draft.last.application.objects, isolation::isMarked))
+        co_return true;
     // Objects of an earlier release do not name their networks. So isolation begins only with a
     // deployment of the whole source, and not with a setting or with some of the services.
-    const bool isWhole = !draft.adjust && draft.services.isEmpty();
-    return matchesWhole(draft.definition.source.kind, "compose|form") &&
-           (isWhole || draft.last.number == 0 ||
-            std::ranges::any_of(draft.last.application.objects, isolation::isMarked));
+    if (draft.last.number > 0 && (draft.adjust || !draft.services.isEmpty()))
+        co_return false;
+    co_return co_await deploy::isQuarterdeck(client);
+}
+
+/// The objects that ran last. After a removal that has kept no record, only claims remain.
+Task<Objects> formerObjects(Client client, Draft draft)
+{
+    if (draft.last.number > 0)
+        co_return draft.last.application.objects;
+    if (!draft.kept.isEmpty()) {
+        QD_CO_TRY_ASSIGN(kept, deploy::decodeRevision(draft.kept));
+        co_return kept->application.objects;
+    }
+    const deploy::Application app{draft.definition.ns, draft.definition.name};
+    if (!matchesWhole(draft.definition.source.kind, "compose|form") || !isDnsLabel(app.ns))
+        co_return Objects();
+    auto claims = co_await deploy::ownedObjects(client, app, deploy::claimResource());
+    if (!claims && hasReason(claims.error(), "Forbidden"))
+        co_return Objects();
+    if (claims) // no deployment clears the marks of one that the source has dropped
+        claims->removeIf([&draft](const QJsonObject &claim) {
+            return applications::twinIn(draft.definition.objects, claim).isEmpty();
+        });
+    co_return claims;
+}
+
+/// Ignoring the key would deploy what it was set to prevent.
+Result<void> checkRemovedKeys(const compose::Project &project)
+{
+    const QString key = removedKeyIn(project.model);
+    if (key.isEmpty())
+        return {};
+    return fail(
+        code::badInput,
+        "\"" + key +
+            ": false\" is no longer supported. Remove it from the Compose "
+            "file, and review the changes with qdctl compose up --dry-run. For objects "
+            "that run on any Kubernetes, set \"x-quarterdeck-portable: true\"");
 }
 
 } // namespace
@@ -187,14 +228,8 @@ Task<Draft> withCompose(Client client, Draft draft, ComposeInput input)
     if (draft.last.number == 0)
         QD_CO_TRY(co_await project::refuseUnfinishedAdoption(
             client, draft.definition.ns, draft.definition.name));
-    QD_CO_TRY_ASSIGN(
-        isNew,
-        co_await deploy::hasDockerDefaults(client, draft.definition.ns, draft.definition.name));
-    input.options.hasDockerDefaults = *isNew;
-    QD_CO_TRY_ASSIGN(
-        isolates,
-        co_await deploy::hasIsolation(client, draft.definition.ns, draft.definition.name));
-    input.options.isolates = *isolates;
+    QD_CO_TRY_ASSIGN(isQuarterdeck, co_await deploy::isQuarterdeck(client));
+    input.options.isPortable = !*isQuarterdeck;
     QD_CO_TRY_ASSIGN(
         host, co_await deploy::composeHost(
                   client, draft.definition.ns, input.source.origin == origin::kDisk));
@@ -228,16 +263,21 @@ Task<Draft> withBuiltImages(session::Client &session, Draft draft)
 
 Task<Proposal> propose(Client client, Draft draft)
 {
+    if (draft.project)
+        QD_CO_TRY(checkRemovedKeys(*draft.project));
     QD_CO_TRY_ASSIGN(held, settle(draft));
     QD_CO_TRY_ASSIGN(completed, co_await withReturningServices(client, draft));
     draft = *completed;
     giveFormHostname(draft);
+    QD_CO_TRY_ASSIGN(former, co_await formerObjects(client, draft));
+    QD_CO_TRY_ASSIGN(isolates, co_await getsIsolation(client, draft));
+    if (!draft.isRollback) { // it has the settings of its point
+        draft.warnings += keepStopFirst(draft.definition, *former);
+        if (*isolates)
+            draft.warnings += keepClients(draft.definition, *former);
+    }
     const Definition &definition = draft.definition;
-    Result<bool> isolates = false;
-    if (canIsolate(draft))
-        isolates = co_await deploy::hasIsolation(client, definition.ns, definition.name);
-    QD_CO_TRY(isolates);
-    auto rendered = render(definition, *isolates);
+    auto rendered = render(definition);
     if (!rendered && draft.project &&
         std::ranges::count(
             draft.stored.settings.domains, rendered.error().detail.value("domain"), &Domain::host) >
@@ -246,6 +286,8 @@ Task<Proposal> propose(Client client, Draft draft)
             code::badInput,
             rendered.error().text() + ". Change or remove it with qdctl app domain");
     QD_CO_TRY(rendered);
+    if (*isolates)
+        isolate(rendered->objects, definition);
     if (draft.adjust)
         draft.adjust(rendered->objects);
     const deploy::Application app{
@@ -271,6 +313,9 @@ Task<Proposal> propose(Client client, Draft draft)
     plan->warnings += lostRestrictions(plan->changes) + databases::upgradeOffers(plan->changes);
     plan->warnings += renamedSecretWarnings(
         {draft.stored, draft.last.application.objects}, {definition, app.objects});
+    const QStringList consents =
+        draft.project ? changesForConsent(*former, plan->changes) : QStringList();
+    plan->warnings += consents;
     plan->warnings.removeDuplicates();
 
     Proposal proposal{*plan, summarize(plan->changes) + keptSettings(draft), definition.routes};
@@ -283,6 +328,7 @@ Task<Proposal> propose(Client client, Draft draft)
     for (const project::FileChange &each : *files)
         proposal.summary += SummaryLine{QObject::tr("Files"), each.text, each.isLoss};
     proposal.last = draft.last;
+    proposal.needsConsent = consents;
     co_return proposal;
 }
 
@@ -324,12 +370,25 @@ Task<QStringList> domainWarnings(session::Client &session, Proposal proposal)
     co_return warnings;
 }
 
+Result<void> requireConsent(const Proposal &proposal)
+{
+    if (proposal.needsConsent.isEmpty())
+        return {};
+    return fail(
+        code::conflict,
+        proposal.needsConsent.join(". ") +
+            ". Nothing has changed. To consent, deploy it once with qdctl compose up "
+            "--accept-changes, in the console's Deploy dialog, or by a script with acceptChanges");
+}
+
 Task<deploy::Deployment> execute(Executor executor, Proposal proposal, deploy::Options options)
 {
     const Client &client = executor.client;
     const deploy::Application app = proposal.plan.application;
     if (options.onlyPrepares)
         proposal.project.uploads.clear();
+    else
+        QD_CO_TRY(requireConsent(proposal));
     auto uploading =
         project::upload(client, proposal.project, proposal.plan, executor.transfer, &options);
     const auto plan = co_await uploading;

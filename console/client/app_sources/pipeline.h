@@ -25,6 +25,8 @@ struct Proposal {
     compose::Project project; ///< with the uploads that precede the plan
     QStringList helm;         ///< the arguments, if helm executes the plan
     deploy::Revision last;
+    /// Those of the plan's warnings to which a person must consent. Whoever has that clears them.
+    QStringList needsConsent = {};
 };
 
 /// Writes nothing, and can be repeated.
@@ -34,6 +36,9 @@ Task<Proposal> proposeChart(session::Client &session, deploy::Application releas
 Proposal proposeChartRollback(const deploy::Revision &revision, const deploy::Revision &newest);
 /// Warns if the cluster would not serve the domains. Empty if that is unknown.
 Task<QStringList> domainWarnings(session::Client &session, Proposal proposal);
+
+/// Fails, and says how to consent, unless Proposal::needsConsent is empty. execute() calls it.
+Result<void> requireConsent(const Proposal &proposal);
 
 struct Executor {
     kubeclient::Client client;

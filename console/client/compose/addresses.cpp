@@ -12,17 +12,6 @@ namespace {
 constexpr char kDottedQuad[] =
     R"((25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(\.(25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)){3})";
 
-/// An upgraded cluster has run such a service without the setting, and goes on doing so.
-bool isObeyed(Context &context, const Value &setting, const QString &name)
-{
-    if (!context.actsAsDockerHost)
-        context.warn(
-            setting, name + " is ignored without the cluster default docker-host, or "
-                            "\"x-quarterdeck-docker-host: true\" at the top level");
-    setting.isHandled |= !context.actsAsDockerHost;
-    return context.actsAsDockerHost;
-}
-
 bool isOnNetwork(const Value &service, const QString &network)
 {
     const Value::Fields &networks = service["networks"].map();
@@ -96,7 +85,7 @@ void checkAttachment(Workload &w, const QString &network, const Value &use)
         else
             w.context.refuse(ipv6, reason + "set ipv4_address, or use the name " + w.key);
     }
-    if (isFixed && isObeyed(w.context, address, "ipv4_address"))
+    if (isFixed && w.context.supports(address, "ipv4_address"))
         checkOwnAddress(w, network, address);
 }
 
@@ -154,7 +143,7 @@ void convertFixedAddresses(Workload &w)
 {
     for (const auto &[network, use] : w.service["networks"].map())
         checkAttachment(w, network, use);
-    if (!w.context.actsAsDockerHost)
+    if (w.context.isPortable)
         return;
 
     QJsonObject owners;
@@ -171,17 +160,10 @@ void convertFixedAddresses(Workload &w)
 
 void convertNameServers(Workload &w)
 {
-    const auto isSet = [&w](const QString &key) {
-        const Value &setting = w.service[key];
-        if (!setting)
-            return false;
-        // With docker-host, release 0.4 refused a project that has fixed addresses.
-        const bool isNew = w.context.actsAsDockerHost && !fixedAddressesOf(w.model).isEmpty();
-        const bool applies = isNew || w.context.obeys(setting, key + " is ignored");
-        setting.isHandled |= !applies;
-        return applies;
-    };
-    if (const QStringList servers = isSet("dns") ? nameServersOf(w) : QStringList();
+    const Value &dns = w.service["dns"];
+    const bool hasServers =
+        dns && (w.pod.contains(u"hostNetwork") || w.context.supports(dns, "dns"));
+    if (const QStringList servers = hasServers ? nameServersOf(w) : QStringList();
         !servers.isEmpty()) {
         if (w.pod.contains(u"hostNetwork")) { // the cluster's DNS cannot tell it from the node
             w.pod["dnsPolicy"] = "None";
@@ -191,23 +173,18 @@ void convertNameServers(Workload &w)
         }
     }
 
-    if (isSet("dns_search")) {
-        for (const Value &domain : w.service["dns_search"].list()) {
-            if (!domain.text().isEmpty() &&
-                w.context.expect(domain, domain.accept(R"([\w.-]{1,253})"), "a domain"))
-                append(w.pod, "dnsConfig.searches", domain.text().toLower());
-        }
+    for (const Value &domain : w.service["dns_search"].list()) {
+        if (!domain.text().isEmpty() &&
+            w.context.expect(domain, domain.accept(R"([\w.-]{1,253})"), "a domain"))
+            append(w.pod, "dnsConfig.searches", domain.text().toLower());
     }
 
-    if (isSet("dns_opt")) {
-        for (const Value &option : w.service["dns_opt"].list()) {
-            w.context.expect(
-                option, option.accept(R"([\w-]+(:\w+)?)"), "an option such as ndots:2");
-            QJsonObject entry{{"name", option.text().section(u':', 0, 0)}};
-            if (option.text().contains(u':'))
-                entry["value"] = option.text().section(u':', 1);
-            append(w.pod, "dnsConfig.options", entry);
-        }
+    for (const Value &option : w.service["dns_opt"].list()) {
+        w.context.expect(option, option.accept(R"([\w-]+(:\w+)?)"), "an option such as ndots:2");
+        QJsonObject entry{{"name", option.text().section(u':', 0, 0)}};
+        if (option.text().contains(u':'))
+            entry["value"] = option.text().section(u':', 1);
+        append(w.pod, "dnsConfig.options", entry);
     }
 }
 

@@ -9,13 +9,7 @@ namespace {
 /// The builder reads each secret itself, so that none is in its arguments or in the cluster.
 void addBuildSecrets(Workload &w, Build &out)
 {
-    const Value &secrets = w.service["build"]["secrets"];
-    // A builder without BuildKit refuses the option.
-    if (secrets && !w.context.obeys(secrets, "The secrets of a build are ignored")) {
-        secrets.isHandled = true;
-        return;
-    }
-    for (const Value &entry : secrets.list()) {
+    for (const Value &entry : w.service["build"]["secrets"].list()) {
         const bool isShort = entry.kind == Value::Kind::Text;
         const Value &source = isShort ? entry : entry["source"];
         const Value &defined = w.definition("secrets", source.otherwise(entry));

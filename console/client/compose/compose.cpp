@@ -2,7 +2,7 @@
 #include "console/client/compose/sharing.h"
 #include "console/client/compose/workload.h"
 #include "shared/base/string_utils.h"
-#include "shared/formats/kube/cluster_defaults.h"
+#include "shared/formats/kube/compose_marks.h"
 #include "shared/formats/kube/compose_mounts.h"
 #include "shared/formats/kube/compose_options.h"
 #include "shared/formats/kube/compose_restarts.h"
@@ -71,7 +71,7 @@ Survey surveyOf(Context &context, const Value &model)
                 survey.writablePaths.insert(path);
         }
     }
-    if (!context.options.isolates && model["networks"] && !members.values().contains(withNetwork))
+    if (context.options.isPortable && model["networks"] && !members.values().contains(withNetwork))
         context.warn(model["networks"], "Networks are not isolated: all services reach each other");
     return survey;
 }
@@ -159,7 +159,7 @@ QString convertService(Context &context, Survey &survey, const Value &model, con
             context.reject(how, name + " is undefined or in an inactive profile");
         const bool mustStart = !how["condition"] || how["condition"].accept("service_started");
         how["restart"].accept("false");
-        if (context.actsAsDockerHost && context.flag(how["restart"]))
+        if (!context.isPortable && context.flag(how["restart"]))
             restartCauses += objectName(name);
         if (!other)
             continue;
@@ -213,13 +213,8 @@ void Workload::addObject(const QString &kind, const QString &id, QJsonObject obj
     kube::setAt(object, "metadata.namespace", context.project.ns);
     kube::setEntry(object, "metadata.labels", kProjectLabel, context.project.name);
     kube::setEntry(object, "metadata.labels", kServiceLabel, name);
-    if (context.hasDockerDefaults && (kind == u"Service" || kind == u"PersistentVolumeClaim"))
-        kube::setEntry(object, "metadata.annotations", kube::switchKeyOf("docker-defaults"), "on");
-    // For a user who cannot read the cluster's default.
-    if (context.actsAsDockerHost && kind == u"Service")
-        kube::setEntry(object, "metadata.annotations", kube::switchKeyOf("docker-host"), "on");
-    if (context.obeysSettings && kind == u"Service")
-        kube::setEntry(object, "metadata.annotations", kube::switchKeyOf("compose-settings"), "on");
+    if (!context.isPortable)
+        addMarks(object);
     if (survey.hasFullHostnames && matchesWhole(kind, "Deployment|Job|PersistentVolumeClaim"))
         kube::setEntry(object, "metadata.annotations", kube::composepod::kFullHostnames, "true");
     context.project.objects += object;
@@ -330,7 +325,7 @@ Result<Project> convert(const Options &options, const Files &files)
     Survey survey = surveyOf(context, model);
     for (const auto &service : model["services"].map())
         convertService(context, survey, model, service.first);
-    if (context.hasDockerDefaults)
+    if (!context.isPortable)
         convertRoutes(context, survey, model);
     annotateClaims(context, survey, model);
     model["name"].text();
@@ -349,10 +344,11 @@ Result<Project> convert(const Options &options, const Files &files)
                 objectName(volume["name"] ? volume["name"].scalar : key);
     }
     context.audit(model, {});
-    if (!context.hasDockerDefaults && !context.project.warnings.isEmpty())
+    if (context.isPortable && !context.project.warnings.isEmpty())
         context.warn(
-            model, "The defaults of 0.2 apply. For uploads, devices and Traefik's routes, set "
-                   "\"x-quarterdeck-docker-defaults: true\" at the top level");
+            model,
+            "These objects are for any Kubernetes. For uploads, devices and Traefik's routes "
+            "on Quarterdeck, set \"x-quarterdeck-portable: false\" at the top level");
     if (context.error)
         return fail(*context.error);
     return context.project;

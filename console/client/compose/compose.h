@@ -54,11 +54,11 @@ struct Options {
     QString ns = {};            ///< of the objects; empty: the project's name
     /// The caller performs Project::uploads and builds. Otherwise, files become read-only Secrets.
     bool transfers = false;
-    /// False: those of 0.2, where they differ. The file's x-quarterdeck-docker-defaults prevails.
-    bool hasDockerDefaults = true;
+    /// The objects are for any Kubernetes, so they lack what needs Quarterdeck's nodes. Except for
+    /// the isolation and hidden variables, the file's x-quarterdeck-portable prevails.
+    bool isPortable = false;
     /// From deploy::composeHost(). Without it, nothing is shared, and volumes have no drivers.
     std::shared_ptr<const Host> host = {};
-    bool isolates = false; ///< the cluster has the default "network-isolation"
     /// It is a copy of another project with the same files, so it neither borrows nor lends data.
     bool isCopy = false;
     /// SERVICE:TARGET of each secret and config that is deployed readable by all. The service may

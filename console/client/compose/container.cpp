@@ -10,12 +10,12 @@ namespace {
 
 using kube::composepod::escaped;
 
-/// Hiding restarts a deployed service, and an older node leaves a probe's words unexpanded.
+/// Another Kubernetes leaves a probe's words unexpanded.
 bool mayHide(Workload &w, const Value &secret)
 {
-    if (!w.context.options.isolates && w.context.options.host)
-        w.context.warn(secret, "Viewers can read this value until you adopt network-isolation");
-    return w.context.options.isolates;
+    if (w.context.options.isPortable && w.context.options.host)
+        w.context.warn(secret, "Viewers can read this value: only Quarterdeck's nodes can hide it");
+    return !w.context.options.isPortable;
 }
 
 /// Returns the name of the variable that holds the text.
@@ -99,7 +99,7 @@ void convertEnvironment(Workload &w)
 void convertLabels(Workload &w, const Value &labels)
 {
     for (const auto &[name, value] : labels.map()) {
-        if (!w.context.hasDockerDefaults && name.startsWith(u"traefik."))
+        if (w.context.isPortable && name.startsWith(u"traefik."))
             w.context.warn(labels, "Traefik does not read the labels of pods; use an Ingress");
         if (!kube::isQualifiedName(name))
             continue;
@@ -206,7 +206,7 @@ void convertHealthCheck(Workload &w)
         w.container[field] = probes[field];
     // A worker that runs a web server's image would never pass that image's check.
     const bool isImplied =
-        w.context.hasDockerDefaults && !w.service["command"] && !w.service["entrypoint"];
+        !w.context.isPortable && !w.service["command"] && !w.service["entrypoint"];
     if (!check["test"] && (isImplied || check || w.survey.checked.contains(w.key)))
         w.options["healthcheck"] = timing;
 }

@@ -55,7 +55,7 @@ QStringList dockerNetworksOf(const Workload &w, const QString &project)
 
 bool mountsDockerView(const Context &context, const Value &service, const Value &mount)
 {
-    if (!context.hasDockerDefaults || !isDockerSocket(mount))
+    if (context.isPortable || !isDockerSocket(mount))
         return false;
     return service[kDockerKey].accept("view") || !service["x-quarterdeck-node"];
 }

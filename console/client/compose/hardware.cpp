@@ -66,7 +66,7 @@ void convertGpus(Workload &w)
 
 void convertHardware(Workload &workload)
 {
-    if (!workload.context.actsAsDockerHost)
+    if (workload.context.isPortable)
         return; // the audit warns of these settings
     convertPlatform(workload);
     convertGpus(workload);

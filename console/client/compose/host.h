@@ -45,11 +45,6 @@ struct Host {
     /// Those of the project's namespace and of all that it may share with, the oldest first.
     QList<StoredClaim> claims = {};
     QList<HostNode> nodes = {}; ///< empty: unknown
-    /// The cluster has the default "docker-host". Without it, what an earlier release deployed with
-    /// a warning or as a separate copy stays so.
-    bool isAdopted = true;
-    /// It has the default "compose-settings". Without it, what 0.4 ignored stays ignored.
-    bool obeysSettings = true;
     /// The project's paths are those of a user's computer, and not of a checkout or of pasted text.
     bool hasLocalPaths = true;
     QList<UnsharedDirectory> unshared = {};

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/compose/loader.h"
 
-#include "console/client/compose/host.h"
 #include "console/client/compose/merged_file.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/json.h"
@@ -13,9 +12,6 @@
 
 namespace qd::compose {
 namespace {
-
-constexpr char kDefaultsKey[] = "x-quarterdeck-docker-defaults";
-constexpr char kSettingsKey[] = "x-quarterdeck-compose-settings";
 
 Value toValue(Context &context, const YamlGraph &graph, size_t index, const Value &start)
 {
@@ -228,9 +224,7 @@ void resolveEnvironment(Context &context, Value &service)
     Variables variables;
     for (const Value &file : service["env_file"].list()) {
         const Value &format = file["format"];
-        const bool isRaw = format && context.obeys(format, "An env file's format is ignored") &&
-                           context.expect(format, format.accept("raw"), "the format raw");
-        format.isHandled |= !context.obeysSettings;
+        const bool isRaw = context.expect(format, format.accept("raw"), "the format raw");
         if (context.flag(file["required"], true) || context.files.info(file["path"].text()).isFile)
             (isRaw ? readRawEnvFile : readEnvFile)(context, file["path"], variables);
     }
@@ -336,41 +330,6 @@ void addNetworkDependency(Value &service)
     needs.fields.try_emplace(mode.scalar.section(u':', 1), mode.makeMap({}));
 }
 
-/// By the cluster's defaults, unless the top level of `model` overrides them.
-bool obeysSettings(Context &context, const Value &model)
-{
-    const Options &options = context.options;
-    const bool hasDockerDefaults = context.flag(model[kDefaultsKey], options.hasDockerDefaults);
-    return context.flag(
-        model[kSettingsKey], hasDockerDefaults && options.host && options.host->obeysSettings);
-}
-
-/// True if `model` overrides the choice with which env files were read. They must be read again.
-bool chooseAnew(Context &context, const Value &model)
-{
-    if (context.obeysSettings == obeysSettings(context, model))
-        return false;
-    context.obeysSettings = !context.obeysSettings;
-    context.project.warnings.clear();
-    context.reported.clear();
-    return true;
-}
-
-/// The keys that obeysSettings() needs, before the files can be merged.
-Value choicesIn(Context &context, const QStringList &paths)
-{
-    Value choices = Value().makeMap({});
-    for (const QString &path : paths) {
-        for (const Value &document : readDocuments(context, Value().make(path))) {
-            for (const char *key : {kDefaultsKey, kSettingsKey}) {
-                if (const Value &given = document[key])
-                    choices.fields[key] = given.make(interpolate(context, given, given.text()));
-            }
-        }
-    }
-    return choices;
-}
-
 /// Also reads the project's variables.
 QStringList findFiles(Context &context)
 {
@@ -399,10 +358,7 @@ QStringList findFiles(Context &context)
 QStringList locateProject(Context &context)
 {
     const Options &options = context.options;
-    context.obeysSettings = obeysSettings(context, {});
     QStringList paths = findFiles(context);
-    if (context.hasMetNewEscape && chooseAnew(context, choicesIn(context, paths)))
-        paths = findFiles(context);
     QString name =
         options.name.isEmpty() ? context.variables.value("COMPOSE_PROJECT_NAME") : options.name;
     for (auto path = paths.crbegin(); name.isEmpty() && path != paths.crend(); ++path) {
@@ -447,16 +403,8 @@ Value mergeFiles(Context &context, const QStringList &paths, QString directory, 
 Value loadProject(Context &context, const QStringList &paths)
 {
     Value model = mergeFiles(context, paths);
-    if (context.hasMetNewEscape && chooseAnew(context, model)) { // an included project's env file
-        model = mergeFiles(context, paths);
-    }
-    context.hasDockerDefaults =
-        context.flag(model[kDefaultsKey], context.options.hasDockerDefaults);
-    const auto &host = context.options.host;
-    context.actsAsDockerHost = context.flag(
-        model["x-quarterdeck-docker-host"], context.hasDockerDefaults && host && host->isAdopted);
-    context.obeysSettings = obeysSettings(context, model);
-    if (context.hasDockerDefaults)
+    context.isPortable = context.flag(model["x-quarterdeck-portable"], context.options.isPortable);
+    if (!context.isPortable)
         rejectUnknownKeys(context, model);
     QStringList active = context.options.profiles;
     if (active.isEmpty())

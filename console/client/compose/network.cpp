@@ -59,7 +59,7 @@ qint64 publishedPortOf(Workload &w, const Value &port, const QString &address)
     if (!range.contains(u'-'))
         return number;
     if (w.context.number(w.service["deploy"]["replicas"].otherwise(w.service["scale"]), 1) > 1)
-        w.context.refuseSetting(
+        w.context.refuse(
             port, "A range that gives each replica its own port is not supported; publish one "
                   "port, which leads to all replicas");
     const qint64 last = range.section(u'-', 1).toInt();
@@ -123,7 +123,7 @@ void convertPorts(Workload &w)
             {"spec", QJsonObject{{"type", type}, {"selector", w.labels()}, {"ports", ports}}}};
         if (!allowed.isEmpty())
             kube::setAt(object, "spec.loadBalancerSourceRanges", allowed);
-        if (w.context.hasDockerDefaults) // a network policy may admit only the nodes
+        if (!w.context.isPortable) // a network policy may admit only the nodes
             kube::setEntry(object, "metadata.annotations", kube::composepod::kPublished, "true");
         if (w.options.contains(u"healthcheck")) // the image's check may not suit this service
             kube::setAt(object, "spec.publishNotReadyAddresses", true);
@@ -186,7 +186,7 @@ QStringList networksOf(Workload &w, bool areInternal)
         keys += use.first;
     QStringList names;
     for (const QString &key : keys.isEmpty() ? QStringList("default") : keys) {
-        const bool isInternal = w.context.options.isolates && !w.service["network_mode"] &&
+        const bool isInternal = !w.context.options.isPortable && !w.service["network_mode"] &&
                                 w.context.flag(w.model["networks"][key]["internal"]);
         if (isInternal == areInternal)
             names += networkName(w, key);
@@ -276,7 +276,7 @@ bool usesFullHostnames(Context &context, const Value &model)
     });
     return context.flag(
         model["x-quarterdeck-full-hostnames"],
-        own.isEmpty() ? isNeeded && context.actsAsDockerHost
+        own.isEmpty() ? isNeeded && !context.isPortable
                       : std::ranges::any_of(own, &StoredClaim::hasFullHostnames));
 }
 
@@ -299,7 +299,7 @@ void convertNetwork(Workload &w)
     if (w.service[kAllowListKey] && mode.accept("host|service:.+"))
         w.context.reject(w.service[kAllowListKey], "An address list conflicts with network_mode");
     if (mode.accept("bridge|default|host") && !w.service["networks"].map().empty())
-        w.context.refuseSetting(w.service["networks"], "networks conflicts with network_mode");
+        w.context.refuse(w.service["networks"], "networks conflicts with network_mode");
     const QString owner = networkOwnerOf(w.model, w.key);
     if (w.model["services"][owner]["network_mode"].text() == u"host") {
         w.pod["hostNetwork"] = true;

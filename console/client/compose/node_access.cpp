@@ -67,9 +67,8 @@ void keepTogether(Workload &w)
     if (sharesNetwork) {
         addProjectClaim(w);
     } else if (
-        w.context.hasDockerDefaults && sharesLoopback && usesLoopback(w.service) &&
-        !w.service["scale"] && !w.service["deploy"]["replicas"] &&
-        !w.service["x-quarterdeck-node"]) {
+        !w.context.isPortable && sharesLoopback && usesLoopback(w.service) && !w.service["scale"] &&
+        !w.service["deploy"]["replicas"] && !w.service["x-quarterdeck-node"]) {
         w.volumes.erase(addProjectClaim(w));
         w.options["projectNode"] = true;
     }
@@ -80,7 +79,7 @@ void keepTogether(Workload &w)
 void convertNodeAccess(Workload &w)
 {
     keepTogether(w);
-    if (!w.context.hasDockerDefaults)
+    if (w.context.isPortable)
         return; // the audit warns of these settings
     describeForDockerView(w);
     for (const Value &entry : w.service["devices"].list())

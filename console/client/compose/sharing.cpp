@@ -157,7 +157,7 @@ void findLoans(Workload &w, const Value &source, const QString &shown)
         const auto covers = [&path](const auto &loan) { return isPathWithin(path, loan.first); };
         if (std::ranges::any_of(w.survey.loans, covers) || lends(context, held.claim->ns, path))
             continue;
-        if (isOutsideProject(path) && context.actsAsDockerHost && !mayHold(context, path) &&
+        if (isOutsideProject(path) && !context.isPortable && !mayHold(context, path) &&
             !isPathWithin(held.source, context.directory))
             w.survey.loans[path] = {held.claim->id(), heldPath};
         else if (isOutsideProject(path) || isOutsideProject(heldPath))
@@ -197,7 +197,7 @@ bool borrowVolume(Workload &w, const Value &source, const QString &claim)
         return true;
     }
     const StoredClaim *holder = isNamed ? holderOfVolume(context, name) : nullptr;
-    if (holder && !own && (isExternal || context.actsAsDockerHost)) {
+    if (holder && !own && (isExternal || !context.isPortable)) {
         if (!isExternal)
             context.warn(
                 defined, "The volume " + name + " exists, and is shared with " + holder->ns);
@@ -267,7 +267,7 @@ void warnOfUnshared(Workload &w, const Value &source, bool isWritten)
         const bool differs = other.isInPlace ? !isInPlace : isWritten;
         if (!differs || !overlaps(other.source, source.text()))
             continue;
-        const bool canBorrow = other.isOutsideProject && !isInPlace && context.actsAsDockerHost;
+        const bool canBorrow = other.isOutsideProject && !isInPlace && !context.isPortable;
         QString reason = other.isInPlace ? " mounts it in place" : " has a read-only copy";
         if (!other.isInPlace && canBorrow)
             reason += ". To share it, run qdctl compose up in that project now";

@@ -86,8 +86,7 @@ void upload(
     if (w.uploadedBytes > kMaxFileBytes)
         return w.context.reject(
             at, QStringLiteral("A service can upload only 1 MiB; use a path on the node") +
-                    (w.context.hasDockerDefaults ? ""
-                                                 : ", or set x-quarterdeck-docker-defaults: true"));
+                    (w.context.isPortable ? ", or set x-quarterdeck-portable: false" : ""));
     w.context.spend(at, content.size());
     const QString key = QString::number(w.uploadItems.size());
     w.uploads[key] = QString::fromLatin1(content.toBase64());
@@ -104,7 +103,7 @@ bool hasKnownAccess(const Context &context, const FileInfo &info)
 /// Records how a file or directory differs from what a Secret's volume would have.
 void keepAccess(Workload &w, const QString &path, const FileInfo &info, bool isEmptyDirectory)
 {
-    const bool isKept = w.context.actsAsDockerHost && hasKnownAccess(w.context, info);
+    const bool isKept = !w.context.isPortable && hasKnownAccess(w.context, info);
     const QJsonArray usual{info.isDirectory || info.isExecutable ? 0755 : 0644, 0, 0};
     const QJsonArray access = isKept ? QJsonArray{info.mode, info.user, info.group} : usual;
     if (access != usual || isEmptyDirectory)
@@ -285,8 +284,7 @@ void addLocalPath(Workload &w, const Value &entry, bool isReadOnly)
         return isPathWithin(path, source.text()) || isPathWithin(source.text(), path);
     });
     warnOfUnshared(w, source, isWritten);
-    if (w.context.options.transfers && w.context.hasDockerDefaults &&
-        addTransfer(w, source, isWritten))
+    if (w.context.options.transfers && !w.context.isPortable && addTransfer(w, source, isWritten))
         return mountProjectPath(w, entry, isReadOnly, shown);
     const QString root = QString::number(w.uploadItems.size());
     const QJsonObject earlierAccess = w.fileAccess;
@@ -329,7 +327,7 @@ void addShortTmpfs(Workload &w, const Value &entry)
 
 void addLongTmpfs(Workload &w, const Value &entry)
 {
-    if (const Value &mode = entry["tmpfs"]["mode"]; mode && w.context.actsAsDockerHost)
+    if (const Value &mode = entry["tmpfs"]["mode"]; mode && !w.context.isPortable)
         kube::setEntry(
             w.options, "tmpfs", QString::number(w.volumes.size()),
             QJsonObject{{"mode", w.context.number(mode, 0, 0)}});
@@ -369,8 +367,9 @@ void keepGrantAccess(Workload &w, const Value &entry, const FileInfo &info, cons
         return;
     const QString target = entry["target"].text();
     const bool isPrivate = (info.mode & 04) == 0;
-    if (isPrivate ? !w.context.obeys(entry, target + " belongs to root and is readable by all")
-                  : !w.context.obeysSettings)
+    if (isPrivate && w.context.isPortable)
+        w.context.warn(entry, target + " belongs to root and is readable by all");
+    if (w.context.isPortable)
         return;
     if (isPrivate && w.context.options.openFiles.contains(QString(w.name + u':' + target)))
         return w.context.warn(
@@ -385,7 +384,7 @@ void addGrant(Workload &w, const QString &section, const Value &entry)
     const qint64 mode =
         entry["uid"] || entry["gid"] ? 0444 : w.context.number(entry["mode"], 0444, 0) & 0777;
     const QString path = QString::number(w.uploadItems.size());
-    if (w.context.actsAsDockerHost && (entry["uid"] || entry["gid"]))
+    if (!w.context.isPortable && (entry["uid"] || entry["gid"]))
         w.fileAccess[path] = QJsonArray{
             w.context.number(entry["mode"], 0444, 0) & 0777, w.context.number(entry["uid"], 0),
             w.context.number(entry["gid"], 0)};

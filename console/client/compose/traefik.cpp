@@ -267,10 +267,6 @@ void convertRoutes(Context &context, Survey &survey, const Value &model)
     for (auto each = sections.begin(); each != sections.end() && !context.error; ++each) {
         Router &router = routers.emplace_back(Router{each.key(), *each});
         readOptions(router, kinds["middlewares"]);
-        // Release 0.3 gave it no route. A new one could displace what was set up in its place.
-        if (!router.options.isEmpty() && context.options.host && !context.actsAsDockerHost)
-            router.obstacle = "its middlewares need the cluster default docker-host, or "
-                              "x-quarterdeck-docker-host: true in the file";
         readRule(router);
         if (!router.onlyRedirects && router.obstacle.isEmpty())
             readBackend(context, router, model, kinds["services"]);

@@ -90,25 +90,18 @@ void Context::reject(const Value &at, const QString &message)
 
 void Context::refuse(const Value &at, const QString &message)
 {
-    if (actsAsDockerHost)
-        reject(at, message);
-    else
+    if (isPortable)
         warn(at, message);
-}
-
-void Context::refuseSetting(const Value &at, const QString &message)
-{
-    if (obeys(at, message + ". This is only a warning"))
+    else
         reject(at, message);
 }
 
-bool Context::obeys(const Value &at, const QString &instead)
+bool Context::supports(const Value &setting, const QString &name)
 {
-    if (!obeysSettings)
-        warn(
-            at, instead + " without the cluster default compose-settings, or "
-                          "\"x-quarterdeck-compose-settings: true\" at the top level");
-    return obeysSettings;
+    if (isPortable)
+        warn(setting, name + " is ignored in portable objects");
+    setting.isHandled |= isPortable;
+    return !isPortable;
 }
 
 bool Context::spend(const Value &at, qsizetype cost)

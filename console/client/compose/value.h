@@ -73,19 +73,14 @@ struct Context {
     QSet<QString> reported;
     /// Only for variablesOf(). Then an invalid or missing value is no error.
     std::optional<QMap<QString, Variable>> references;
-    bool hasDockerDefaults = true;
-    bool actsAsDockerHost = false; ///< Host::isAdopted, or the file's x-quarterdeck-docker-host
-    bool obeysSettings = false;    ///< the Host's, or the file's x-quarterdeck-compose-settings
-    bool hasMetNewEscape = false;  ///< an env file's meaning depends on obeysSettings
+    bool isPortable = false; ///< Options::isPortable, or the file's x-quarterdeck-portable
 
     void warn(const Value &at, const QString &message);
     void reject(const Value &at, const QString &message);
-    /// For what cannot work, but was no error in 0.3: rejects with actsAsDockerHost, or else warns.
+    /// For what cannot work as it is written. The portable form only warns, and leaves it out.
     void refuse(const Value &at, const QString &message);
-    /// The same for what was no error in 0.4, with obeysSettings.
-    void refuseSetting(const Value &at, const QString &message);
-    /// Returns obeysSettings. Without that, it warns of `instead` and names the way to adopt it.
-    bool obeys(const Value &at, const QString &instead);
+    /// For a setting that needs Quarterdeck's nodes. In the portable form, it warns and is false.
+    bool supports(const Value &setting, const QString &name);
     bool spend(const Value &at, qsizetype cost);
     QByteArray read(const Value &at, const QString &path);
     QString readText(const Value &path);

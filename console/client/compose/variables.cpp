@@ -74,18 +74,13 @@ substitute(Context &context, const Value &at, QStringView body, const Variables 
 }
 
 /// Consumes what follows a backslash in double quotes, and returns its meaning.
-QString takeEscape(Context &context, const Value &at, QStringView &text)
+QString takeEscape(QStringView &text)
 {
     static const QMap<QChar, QString> escapes{{u'a', "\a"}, {u'b', "\b"},  {u'f', "\f"},
                                               {u'n', "\n"}, {u'r', "\r"},  {u't', "\t"},
                                               {u'v', "\v"}, {u'\\', "\\"}, {u'$', "$$"}};
     const QChar c = text[0];
     text = text.mid(1);
-    if (QStringView(u"abfv0").contains(c)) {
-        context.hasMetNewEscape = true;
-        if (!context.obeys(at, R"(The escapes \a, \b, \f, \v and \0 stay as they are written)"))
-            return QString(u'\\') + c;
-    }
     if (c != u'0')
         return escapes.value(c, QString(u'\\') + c);
     if (!matchesWhole(text.left(3).toString(), "[0-3][0-7]{2}"))
@@ -96,7 +91,7 @@ QString takeEscape(Context &context, const Value &at, QStringView &text)
 }
 
 /// Consumes a quoted value, which may span lines. Empty if the closing quote is missing.
-std::optional<QString> takeQuoted(Context &context, const Value &at, QStringView &text)
+std::optional<QString> takeQuoted(QStringView &text)
 {
     const QChar quote = text[0];
     QString out;
@@ -110,7 +105,7 @@ std::optional<QString> takeQuoted(Context &context, const Value &at, QStringView
         if (c != u'\\' || rest.isEmpty()) {
             out += c;
         } else if (quote == u'"' && rest[0] != quote) {
-            out += takeEscape(context, at, rest);
+            out += takeEscape(rest);
         } else {
             out += rest[0] == quote ? rest.first(1).toString() : c + rest.first(1).toString();
             rest = rest.mid(1);
@@ -137,7 +132,7 @@ QString takeEnvValue(Context &context, const Value &at, QStringView &text, const
         const QStringView line = takeUntil(text, u"\n");
         return interpolate(context, at, line.left(line.indexOf(u" #")).trimmed(), more);
     }
-    const auto value = takeQuoted(context, at, text);
+    const auto value = takeQuoted(text);
     if (value)
         return isLiteral ? *value : interpolate(context, at, *value, more);
     context.reject(at, "The closing quote is missing");

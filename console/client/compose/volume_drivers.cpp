@@ -89,13 +89,12 @@ QJsonObject tmpfsSource(Workload &w, const Value &at, const QStringList &options
         const QString value = option.section(u'=', 1);
         if (matchesWhole(option, "rw|exec|nosuid|nodev|mode=[01]?777|size=0+[kmgKMG]?"))
             continue;
-        if (w.context.hasDockerDefaults && matchesWhole(option, R"(size=\d+[kmgKMG]?)"))
+        if (!w.context.isPortable && matchesWhole(option, R"(size=\d+[kmgKMG]?)"))
             source["sizeLimit"] = QString::number(w.context.bytes(at.make(value)));
-        else if (w.context.actsAsDockerHost && option == u"noexec")
+        else if (!w.context.isPortable && option == u"noexec")
             access[name] = true;
         else if (
-            w.context.actsAsDockerHost &&
-            matchesWhole(option, R"(mode=0?[0-7]{1,4}|[ug]id=\d{1,9})"))
+            !w.context.isPortable && matchesWhole(option, R"(mode=0?[0-7]{1,4}|[ug]id=\d{1,9})"))
             access[name] = value.toInt(nullptr, name == u"mode" ? 8 : 10);
         else
             w.context.warn(at, "The tmpfs option " + option + " is not supported");

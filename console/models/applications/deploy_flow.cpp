@@ -547,6 +547,7 @@ Task<> DeployFlow::rollOut(deploy::Options options, deploy::Progress progress)
     const definition::Executor executor{
         m_kube, observer, std::bind_front(&DeployFlow::showTransfer, this), m_direct,
         [this] { m_deployment.id = "starting"; }};
+    m_proposal.needsConsent.clear(); // the user has reviewed them among the warnings
     const auto ended = co_await definition::execute(executor, m_proposal, options);
     if (!ended && definition::isUploadError(ended.error()) &&
         ended.error().code == code::unsupported) {

@@ -61,7 +61,7 @@ const workflowCalls = function (kube, checks, freeze, operations) {
     } } };
     const deployment = {
         name: text, namespace: text, plan: flag, rollBack: flag, backUp: flag, restoreData: flag,
-        upgrade: flag, pull: flag, timeout: is.optional(is.number)
+        upgrade: flag, pull: flag, acceptChanges: flag, timeout: is.optional(is.number)
     };
     return freeze({
         apps: {

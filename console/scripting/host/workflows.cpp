@@ -59,6 +59,8 @@ carryOut(session::Client &session, definition::Proposal proposal, QJsonObject re
             .restoresData = request.value("restoreData").toBool(),
             .timeoutSeconds = int(qBound(1.0, request.value("timeout").toDouble(600), 86'400.0)),
             .upgradesDatabase = request.value("upgrade").toBool()};
+        if (request.value("acceptChanges").toBool())
+            proposal.needsConsent.clear();
         auto running = definition::execute({.client = client, .helm = &session}, proposal, options);
         QD_CO_TRY_ASSIGN(ended, co_await running);
         QD_CO_TRY(deploy::outcomeOf(*ended));
@@ -177,8 +179,8 @@ Result<Workflow> prepareCompose(const QJsonObject &request, ScriptSystem &system
     const compose::Files files = guard.around(*input).filesFor(options);
     const auto project = compose::convert(options, files);
     QD_TRY(guard.check(project.value_or(compose::Project())));
-    options.hasDockerDefaults = false;
-    // In a real run, the cluster's defaults or stored variables may cure an error.
+    options.isPortable = true;
+    // In a real run, another Kubernetes or stored variables may cure an error.
     if (isDryRun && !compose::convert(options, files))
         QD_TRY(project);
     return Workflow(std::bind_front(deployProject, *input, system.permissions().read, request));

@@ -12,6 +12,8 @@
 namespace qd::kube {
 
 inline constexpr const char *kHandoverAnnotation = "quarterdeck/handover";
+/// On a Deployment: "start-first" or "stop-first", as its author has asked.
+inline constexpr const char *kUpdateOrderAnnotation = "quarterdeck/update-order";
 /// A deleted pod with a handover gets its stop signal this much later. Meanwhile the nodes stop
 /// sending it requests, and it finishes those that it has.
 inline constexpr qint64 kDrainMs = 3'000;

@@ -13,6 +13,8 @@ inline constexpr const char *kMarker = "quarterdeck/isolation";
 inline constexpr const char *kVersion = "v1";
 /// On such a policy: the connected application that it admits.
 inline constexpr const char *kClient = "quarterdeck/client";
+/// As kClient: every pod, container and machine that can reach the pod network.
+inline constexpr QLatin1String kEveryClient("*");
 /// On a headless Service: those of its networks that are internal, separated by commas.
 inline constexpr const char *kInternal = "quarterdeck/internal-networks";
 /// With a network's name, the label of a pod that joins it by itself: "member" or "internal".

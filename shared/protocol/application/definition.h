@@ -116,6 +116,7 @@ inline constexpr QLatin1String kEnv("env");
 inline constexpr QLatin1String kImage("image");
 inline constexpr QLatin1String kReplicas("replicas");
 inline constexpr QLatin1String kHostname("hostname");
+inline constexpr QLatin1String kUpdateOrder("update-order");
 } // namespace field
 
 /// Replaces one value of one service.
@@ -139,7 +140,7 @@ struct Login {
 
 /// Lets another application reach this one.
 struct Connection {
-    QString client;        ///< NAMESPACE/NAME, or NAMESPACE/* for all of its pods
+    QString client;        ///< NAMESPACE/NAME, NAMESPACE/* for all of its pods, or * for anyone
     QString service;       ///< of this application; empty: all
     QList<StringMap> pods; ///< the client's pods have one of these sets of labels
     QD_FIELDS(client, service, pods)

@@ -3,6 +3,7 @@
 
 #include "shared/formats/kube/isolation.h"
 #include "shared/protocol/application/domains.h"
+#include "shared/protocol/application/earlier_choices.h"
 #include "shared/protocol/application/record.h"
 #include "shared/protocol/application/renames.h"
 #include "shared/protocol/application/restrictions.h"
@@ -134,10 +135,15 @@ qint64 definedReplicasOf(const Version &version, const QJsonObject &workload)
 
 Result<Objects> rerender(const Version &version, const Definition &changed)
 {
-    const bool isolates = std::ranges::any_of(version.objects, isolation::isMarked) &&
-                          changed.source.kind != u"manifests";
-    QD_TRY_ASSIGN(before, render(version.definition, isolates));
-    QD_TRY_ASSIGN(after, render(changed, isolates));
+    auto before = render(version.definition);
+    QD_TRY(before);
+    auto after = render(changed);
+    QD_TRY(after);
+    if (std::ranges::any_of(version.objects, isolation::isMarked) &&
+        changed.source.kind != u"manifests") {
+        isolate(before->objects, version.definition);
+        isolate(after->objects, changed);
+    }
     Objects objects = version.objects;
     for (const deploy::Change &change : deploy::compare(before->objects, after->objects)) {
         if (change.action == deploy::Change::Unchanged)
@@ -157,6 +163,7 @@ Result<Destination> toVersion(const Version &point, const Version &today)
     Definition &definition = next.definition;
     next.notes = mergeRestrictions(definition, point.definition, today.definition);
     settleDomains(definition);
+    keepStopFirst(definition, point.objects);
     QD_TRY_ASSIGN(objects, rerender(point, definition));
     next.objects = *objects;
 
@@ -195,7 +202,12 @@ Result<Destination> toData(const Version &writer, const Version &today, const QS
     QList<Override> secrets;
     std::ranges::copy_if(values, std::back_inserter(secrets), &Override::isSecret);
     QD_TRY(setSecrets(next.definition, secrets));
-    QD_TRY_ASSIGN(objects, rerender(today, next.definition));
+    auto objects = rerender(today, next.definition);
+    // Only changed objects are planned, which would choose their update order anew.
+    if (objects && *objects != today.objects &&
+        !keepStopFirst(next.definition, today.objects).isEmpty())
+        objects = rerender(today, next.definition);
+    QD_TRY(objects);
     next.objects = *objects;
 
     if (const QStringList ids = idsOf(values, true); !ids.isEmpty())

@@ -2,6 +2,7 @@
 #include "shared/protocol/application/settings.h"
 
 #include "shared/base/invalid.h"
+#include "shared/formats/kube/handover.h"
 #include "shared/formats/kube/isolation.h"
 #include "shared/formats/routes/options.h"
 #include "shared/protocol/application/domains.h"
@@ -48,6 +49,8 @@ applyOverrides(Objects &objects, const Definition &definition, const QList<Overr
             setAt(workload, "spec.replicas", value.toInt());
         else if (change.field == field::kHostname)
             setAt(workload, templatePathOf(workload) + ".spec.hostname", value);
+        else if (change.field == field::kUpdateOrder)
+            setEntry(workload, "metadata.annotations", kUpdateOrderAnnotation, value);
         else
             return invalid("Unknown setting " + change.id() + "; update this client");
     }
@@ -153,7 +156,6 @@ QJsonObject markedPolicy(const Definition &definition, const QString &suffix, St
     return policy;
 }
 
-/// They isolate the application, and admit those that are connected to it.
 Objects isolationPolicies(const Definition &definition)
 {
     Objects policies(1, markedPolicy(definition, "isolation", {}));
@@ -176,7 +178,9 @@ Objects isolationPolicies(const Definition &definition)
         QJsonObject policy =
             markedPolicy(definition, "client-" + sha256Hex(connection.id().toUtf8()).left(8), own);
         setEntry(policy, "metadata.annotations", isolation::kClient, connection.client);
-        setAt(policy, "spec.ingress", QJsonArray() << QJsonObject{{"from", peers}});
+        const bool admitsAll = connection.client == isolation::kEveryClient;
+        const QJsonObject rule = admitsAll ? QJsonObject() : QJsonObject{{"from", peers}};
+        setAt(policy, "spec.ingress", QJsonArray() << rule);
         policies += policy;
     }
     return policies;
@@ -194,6 +198,8 @@ std::optional<QString> valueIn(const Objects &objects, const Override &change)
         value = mainContainerOf(workload).value("image");
     else if (change.field == field::kReplicas)
         value = valueAt(workload, "spec.replicas");
+    else if (change.field == field::kUpdateOrder)
+        value = objectAt(workload, "metadata.annotations").value(kUpdateOrderAnnotation);
     else
         value = valueAt(podTemplateOf(workload), "spec.hostname");
     return value.isUndefined() ? std::nullopt : std::optional(value.toVariant().toString());
@@ -385,16 +391,19 @@ QStringList settleSettings(Definition &definition, Definition before, bool hasNe
     return warnings;
 }
 
-Result<Rendered> render(const Definition &definition, bool isolates)
+Result<Rendered> render(const Definition &definition)
 {
     QD_TRY_ASSIGN(objects, withOverrides(definition));
     deploy::Application app{definition.ns, definition.name, definition.source.kind, *objects};
     app.input["logins"] = api::Wire<QList<Login>>::encode(definition.settings.logins).toJsonValue();
     QD_TRY(deploy::addLogins(app));
     QD_TRY_ASSIGN(warnings, addDomains(app.objects, definition));
-    if (isolates) // first, so that no pod starts without them
-        app.objects = isolationPolicies(definition) + app.objects;
     return Rendered{app.objects, *warnings};
+}
+
+void isolate(Objects &rendered, const Definition &definition)
+{
+    rendered = isolationPolicies(definition) + rendered;
 }
 
 } // namespace qd::definition

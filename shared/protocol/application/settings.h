@@ -40,6 +40,9 @@ struct Rendered {
     QStringList warnings;
 };
 /// The only way from a definition to the objects that are deployed.
-Result<Rendered> render(const Definition &definition, bool isolates = false);
+Result<Rendered> render(const Definition &definition);
+/// Adds the policies that isolate the application and admit those that are connected to it. They
+/// come first, so that no pod starts without them.
+void isolate(Objects &rendered, const Definition &definition);
 
 } // namespace qd::definition

@@ -193,6 +193,9 @@ QList<SummaryLine> summarize(const QList<Change> &changes)
         if (change.action < Change::Unchanged) // a host may move to a new Ingress
             updated += change.object;
     }
+    const bool admitsAll = std::ranges::any_of(after, [](const QJsonObject &object) {
+        return annotationOf(object, isolation::kClient) == isolation::kEveryClient;
+    });
     QList<SummaryLine> lines;
     for (const Change &change : changes) {
         if (!podTemplateOf(change.object).isEmpty())
@@ -203,7 +206,7 @@ QList<SummaryLine> summarize(const QList<Change> &changes)
             lines += {serviceNameOf(change.object), text.arg(causes), true};
         if (!isolation::isMarked(change.object) || valueAt(change.object, "spec.ingress").isArray())
             continue;
-        if (change.action == Change::Create)
+        if (change.action == Change::Create && !admitsAll)
             lines += {QObject::tr("Network"), QObject::tr("isolated from other applications")};
         else if (change.action == Change::Delete)
             lines += {QObject::tr("Network"), QObject::tr("no longer isolated"), true};

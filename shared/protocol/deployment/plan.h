@@ -39,8 +39,7 @@ struct Plan {
     QStringList warnings = {};
     int baseRevision = 0;            ///< the newest one at the time of planning
     QString replaces = {};           ///< a sentence, if the application exists already
-    QStringList portConflicts = {};  ///< those of the warnings that name a taken port
-    kube::StringMap takenHosts = {}; ///< likewise, by host
+    kube::StringMap takenHosts = {}; ///< those of the warnings that name a taken host, by host
 };
 
 struct Status {

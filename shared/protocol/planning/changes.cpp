@@ -2,7 +2,6 @@
 #include "shared/protocol/planning/planner.h"
 
 #include "shared/base/invalid.h"
-#include "shared/formats/kube/cluster_defaults.h"
 #include "shared/formats/kube/compose_options.h"
 #include "shared/formats/kube/compose_sharing.h"
 #include "shared/formats/kube/handover.h"
@@ -10,6 +9,7 @@
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/quantity.h"
 #include "shared/formats/kube/status.h"
+#include "shared/protocol/application/earlier_choices.h"
 #include "shared/protocol/application/record.h"
 #include "shared/protocol/application/workloads.h"
 #include "shared/protocol/planning/docker_access.h"
@@ -215,39 +215,19 @@ void keepStopMark(QJsonObject &object, const QJsonObject &stored)
         object = marked;
 }
 
-/// A confined user cannot read kube-system, and gets the choice with the namespace's deployments.
-Task<bool> hasDefault(Target *cluster, Application app, kube::SwitchName name, const char *field)
+/// Only a warning about a requested update order needs them.
+Task<QStringList> readClaimNames(Target *cluster, Application app)
 {
-    const auto system = co_await cluster->find(referenceTo("Namespace", QString(), "kube-system"));
-    if (system)
-        co_return kube::isAdopted(*system, name);
-    if (!QList{403, 405}.contains(kube::httpCodeOf(system.error())))
-        co_return fail(system.error());
-    QD_CO_TRY_ASSIGN(status, co_await readStatus(cluster, app));
-    co_return kube::boolAt(*status, field);
-}
-
-/// Reads only what matters to this application.
-Task<UpdateFacts> readUpdateFacts(Target *cluster, Application app)
-{
-    UpdateFacts facts;
-    const auto isRoute = [](const QJsonObject &each) {
-        return stringAt(each, "kind") == u"Ingress";
-    };
-    if (std::ranges::any_of(app.objects, isRoute)) {
-        auto asking = hasDefault(cluster, app, "seamless-updates", "seamlessUpdates");
-        QD_CO_TRY_ASSIGN(isAdopted, co_await asking);
-        facts.isAdopted = *isAdopted;
-    }
     const auto asks = [](const QJsonObject &each) {
-        return !kube::annotationOf(each, kUpdateOrderAnnotation).isEmpty();
+        return !kube::annotationOf(each, kube::kUpdateOrderAnnotation).isEmpty();
     };
+    QStringList names;
     if (std::ranges::any_of(app.objects, asks)) {
-        const auto claims = co_await ownedObjects(cluster, app, kClaimKind); // for a warning
+        const auto claims = co_await ownedObjects(cluster, app, kClaimKind);
         for (const QJsonObject &claim : claims.value_or(QList<QJsonObject>()))
-            facts.claims += stringAt(claim, "metadata.name");
+            names += stringAt(claim, "metadata.name");
     }
-    co_return facts;
+    co_return names;
 }
 
 Task<Change> planObject(Survey *cluster, Plan *plan, QJsonObject object)
@@ -261,6 +241,7 @@ Task<Change> planObject(Survey *cluster, Plan *plan, QJsonObject object)
     keepRestartStamp(object, *stored);
     keepStopMark(object, *stored);
     keepWithheld(object, *stored, app);
+    definition::clearLackedRules(object, *stored, app.objects);
     Change change{exists ? Change::Update : Change::Create, object, *stored, object};
     if (const QString owner = ownerOf(*stored); exists && kind != u"Namespace") {
         if (owner.isEmpty())
@@ -399,11 +380,6 @@ Task<> readLastRun(Survey *survey, Application app, Revision last)
 
 } // namespace
 
-Task<bool> hasIsolation(Target *cluster, Application application)
-{
-    return hasDefault(cluster, std::move(application), "network-isolation", "isolation");
-}
-
 void planStoppedJobs(Plan &plan, bool isSettingsChange)
 {
     using applications::isStopped;
@@ -429,9 +405,9 @@ Task<Plan> planChanges(Target *cluster, Application application, ChangeFilter is
     QD_CO_TRY_ASSIGN(history, co_await readRevisions(cluster, application));
     const Revision last = history->value(0);
     const QStringList postponed = postponeRestarts(application, last.application);
-    QD_CO_TRY_ASSIGN(facts, co_await readUpdateFacts(cluster, application));
+    QD_CO_TRY_ASSIGN(claims, co_await readClaimNames(cluster, application));
     inheritHandovers(application, last.application);
-    QD_CO_TRY_ASSIGN(shortfalls, chooseUpdateOrders(application, *facts));
+    QD_CO_TRY_ASSIGN(shortfalls, chooseUpdateOrders(application, *claims));
     Plan result{application, {}, postponed + *shortfalls, last.number};
 
     Survey survey{*cluster};
@@ -471,11 +447,10 @@ Task<Plan> planChanges(Target *cluster, Application application, ChangeFilter is
 
     QD_CO_TRY(co_await checkPodsAreAdmitted(cluster, result));
     QD_CO_TRY(co_await describeDockerAccess(cluster, &result));
-    QD_CO_TRY_ASSIGN(conflicts, co_await checkPortsAreFree(cluster, result));
-    result.portConflicts = *conflicts;
+    QD_CO_TRY(co_await checkPortsAreFree(cluster, result));
     QD_CO_TRY_ASSIGN(taken, co_await findTakenHosts(cluster, result));
     result.takenHosts = *taken;
-    result.warnings += *conflicts + taken->values();
+    result.warnings += taken->values();
     co_return result;
 }
 

@@ -39,8 +39,6 @@ inline const QStringList kRightsKinds{"Role", "RoleBinding", "ResourceQuota", "L
 /// Fails if the plan changes anything outside its application's namespace, or one of these kinds.
 Task<> requireOwnNamespace(Target *cluster, Plan plan, QStringList refusedKinds);
 
-/// Whether the cluster has the default "network-isolation".
-Task<bool> hasIsolation(Target *cluster, Application application);
 /// The Secrets that a removal has kept with the application's volumes; none while it is deployed.
 Task<QList<QJsonObject>> keptSecrets(Target *cluster, Application application);
 QStringList

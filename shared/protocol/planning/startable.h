@@ -21,9 +21,8 @@ inline bool startsPods(const Change &change)
 
 /// Creates one pod of each new template as a dry run.
 Task<> checkPodsAreAdmitted(Target *cluster, Plan plan);
-/// Of the ports that the plan newly takes on the nodes. Without the default "published-ports", the
-/// conflicts of a plan that interrupts nothing are returned as warnings.
-Task<QStringList> checkPortsAreFree(Target *cluster, Plan plan);
+/// Of the ports that the plan newly takes on the nodes.
+Task<> checkPortsAreFree(Target *cluster, Plan plan);
 
 /// Of an Ingress; empty for any other object.
 QSet<QString> hostsOf(const QJsonObject &object);

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "shared/formats/kube/cluster_defaults.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/load_balancer.h"
 #include "shared/formats/kube/pod.h"
@@ -167,30 +166,10 @@ Task<> checkHostPorts(Target *cluster, Plan plan, Change change, QList<NodePort>
     co_return {};
 }
 
-/// A Service that gets a taken port loses its other ports, and a route may move to a waiting pod.
-bool mayInterrupt(const Change &change)
-{
-    if (change.action != Change::Update)
-        return change.action == Change::Replace || change.action == Change::Delete;
-    if (!podOf(change.object).isEmpty())
-        return restartsPods(change);
-    return change.before["spec"] != change.after["spec"];
-}
-
-/// A script for 0.3 may deploy first and free the port afterwards.
-Task<bool> mayWaitForPorts(Target *cluster, Plan plan)
-{
-    if (std::ranges::any_of(plan.changes, mayInterrupt))
-        co_return false;
-    QD_CO_TRY_ASSIGN(system, co_await readSystemNamespace(cluster));
-    co_return !system->isEmpty() && !kube::isAdopted(*system, "published-ports");
-}
-
 } // namespace
 
-Task<QStringList> checkPortsAreFree(Target *cluster, Plan plan)
+Task<> checkPortsAreFree(Target *cluster, Plan plan)
 {
-    QStringList conflicts;
     for (const Change &change : std::as_const(plan.changes)) {
         const bool isService = stringAt(change.object, "kind") == u"Service";
         QList<NodePort> wanted = nodePortsOf(change.after);
@@ -201,19 +180,10 @@ Task<QStringList> checkPortsAreFree(Target *cluster, Plan plan)
         auto checking = isService ? checkBalancer(cluster, plan, change.after, wanted)
                                   : checkHostPorts(cluster, plan, change, wanted);
         const auto free = co_await checking;
-        if (free)
-            continue;
-        const Error error = free.error().during(nameOf(change.object));
-        if (error.code != code::conflict)
-            co_return fail(error);
-        if (conflicts.isEmpty()) {
-            QD_CO_TRY_ASSIGN(mayWait, co_await mayWaitForPorts(cluster, plan));
-            if (!*mayWait)
-                co_return fail(error);
-        }
-        conflicts += error.text();
+        if (!free)
+            co_return fail(free.error().during(nameOf(change.object)));
     }
-    co_return conflicts;
+    co_return {};
 }
 
 } // namespace qd::deploy

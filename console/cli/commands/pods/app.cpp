@@ -369,7 +369,10 @@ struct AppCommands {
                 kVariableColumns),
             appApplet(
                 "connect blog shop -s db", "Let CLIENT reach APP, until app reset undoes it.",
-                {{"CLIENT", "an application, or NAMESPACE/* for all pods there"}, app}, {service}),
+                {{"CLIENT",
+                  "an application, NAMESPACE/* for all pods there, or * for every client"},
+                 app},
+                {service}),
             appApplet(
                 "check shop", "Ask the registries whether tags have newer images.", {app}, {},
                 "service image current latest newer error"),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The commands of `qdctl app` that edit, export and import an application's definition.
 #include "console/cli/commands/pods/compose_changes.h"
+#include "console/cli/commands/pods/compose_command.h"
 #include "console/cli/commands/pods/deploy_output.h"
 #include "console/cli/core/workload_output.h"
 #include "console/client/app_methods/applications.h"
@@ -91,7 +92,10 @@ Task<> importApp(Invocation *run)
     if (!draft->stored.source.kind.isEmpty() && !values.has("replace"))
         co_return fail(
             code::conflict, key + " exists; pass --replace to replace its source and settings");
-    QD_CO_TRY_ASSIGN(proposal, co_await definition::propose(client, *draft));
+    auto proposal = co_await definition::propose(client, *draft);
+    QD_CO_TRY(proposal);
+    if (values.has("accept-changes"))
+        proposal->needsConsent.clear();
     QD_CO_TRY_ASSIGN(unserved, co_await definition::domainWarnings(run->client(), *proposal));
     for (const definition::SummaryLine &line : proposal->summary)
         run->out().note(visible(line.text()));
@@ -161,6 +165,7 @@ QList<Applet> appDefinitionApplets()
              .options =
                  {singleOption("namespace", "NAME", "another namespace than it had", u'n'),
                   {"replace", {}, "replace an application of the same name"},
+                  composeConsentOption(),
                   {"share",
                    {},
                    "in another namespace, share named volumes and paths as the files say"}},

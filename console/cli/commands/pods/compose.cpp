@@ -124,13 +124,14 @@ Result<compose::Project> loadFor(const QString &verb, compose::Options options)
         return compose::Project();
     options.wantsOnlyName = !matchesWhole(verb, "down|config");
     if (!options.wantsOnlyName) { // objects that kubectl can apply to any cluster
-        options.transfers = options.hasDockerDefaults = false;
+        options.transfers = false;
+        options.isPortable = true;
         if (auto complete = compose::convert(options, compose::localFiles()))
             return complete;
         options.transfers = true;
     }
     auto project = compose::convert(options, compose::localFiles());
-    if (!project && !std::exchange(options.hasDockerDefaults, true)) // it may need large uploads
+    if (!project && std::exchange(options.isPortable, false)) // it may need large uploads
         project = compose::convert(options, compose::localFiles());
     if (!project && verb == u"down") { // it must also work with broken files, or none
         options.wantsOnlyName = true;
@@ -217,6 +218,11 @@ Option composeWaitOption()
     return {"wait-timeout", "SECONDS", "the maximum wait (default: 600)", {}, {}, true};
 }
 
+Option composeConsentOption()
+{
+    return {"accept-changes", {}, "consent to what a project of an earlier release did not have"};
+}
+
 Option composeInPlaceOption()
 {
     return {"in-place", {}, "on a node: mount the directories themselves; backups lack them"};
@@ -289,6 +295,7 @@ QList<Applet> composeApplets()
         {"build", {}, "build images even if the cluster has them"},
         {"no-build", {}, "do not build missing images"},
         {"pull", "POLICY", "always: follow tags", {}, {"always", "missing", "policy"}},
+        composeConsentOption(),
         {"no-recreate", {}, "do not change the services that are deployed"},
         {"remove-orphans", {}, "remove services that are not in the files, also with SERVICE"},
         {"yes", {}, "do not ask for confirmation", u'y'}};

@@ -117,6 +117,7 @@ struct ProjectChange {
     QStringList services = {}; ///< empty: all
     definition::ComposeInput source = definition::localInput(composeOptions(*run));
     definition::Draft draft = {};
+    bool hasConsent = false;
 
     bool has(const char *option) const { return run->values().has(option); }
     int timeoutSeconds() const
@@ -350,6 +351,8 @@ struct ProjectChange {
     Task<> execute(definition::Proposal planned, deploy::Options options) const
     {
         options.timeoutSeconds = timeoutSeconds();
+        if (hasConsent)
+            planned.needsConsent.clear();
         const definition::Executor executor{client, {deployProgress(run)}, transferProgress(run)};
         QD_CO_TRY_ASSIGN(ended, co_await definition::execute(executor, planned, options));
         printWarnings(run->out(), ended->notes);
@@ -456,6 +459,20 @@ struct ProjectChange {
         const QString loss = "The last deployment also had -f " + omitted.join(" -f ") +
                              ". This one deletes: " + deleted.join(u", ");
         if (!confirmLosses(*run, {loss}, "Delete these services?"))
+            return fail(code::cancelled, "Cancelled");
+        return {};
+    }
+
+    /// Scripts have always passed --yes, so it is no consent.
+    Result<void> askForConsent(const definition::Proposal &planned)
+    {
+        hasConsent = has("accept-changes");
+        if (hasConsent || planned.needsConsent.isEmpty())
+            return {};
+        if (has("yes") || run->json() || !wasTypedAtPrompt())
+            return definition::requireConsent(planned);
+        hasConsent = confirmAtPrompt(*run, "Deploy what needs consent?");
+        if (!hasConsent)
             return fail(code::cancelled, "Cancelled");
         return {};
     }
@@ -570,6 +587,7 @@ Task<> composeUp(Invocation *run, compose::Project project)
     if (up.has("dry-run"))
         co_return {};
     QD_CO_TRY(up.confirmDeletions(planned->plan));
+    QD_CO_TRY(up.askForConsent(*planned));
     if (!starts)
         co_return co_await up.createStopped(*planned);
     const deploy::Options options{

@@ -15,6 +15,7 @@ Applet composeApplet(
     const QString &verb, ComposeAction action, const QString &summary,
     const QList<Option> &options = {});
 Option composeWaitOption();
+Option composeConsentOption();
 Option composeInPlaceOption();
 /// -t, for withStopTimeout().
 Option composeStopOption();
