@@ -9,7 +9,8 @@ namespace qd::fleet {
 ///
 /// A submit stores the file before the unit, and rewrites a file that is not recent. A deletion
 /// needs the file to be old and unchanged in two passes, so it cannot come between those writes.
-/// Older agents do not rewrite, so a deleted file is restored if it is in use at the next pass.
+/// fleet's own programs do not rewrite, so a deleted file is restored if it is in use at the next
+/// pass.
 class UnitFileCollector {
 public:
     static constexpr qint64 kIntervalMs = 60'000;

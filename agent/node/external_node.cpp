@@ -145,9 +145,7 @@ Result<void> ExternalNode::startServices()
 {
     QD_TRY(loadMemberCredentials());
     const encryption::EncryptedStore::Setup secrets{
-        m_config.paths.state, m_identity.self.id,
-        [this] { return m_access->votersWithoutEncryption(access::Unrecorded::Omit); },
-        [this] { return m_store->purgeLog(); }};
+        m_config.paths.state, m_identity.self.id, [this] { return m_store->purgeLog(); }};
     m_encrypted = std::make_unique<encryption::EncryptedStore>(secrets, *m_store, m_clock);
     m_backend = std::make_unique<ExternalBackend>(
         m_identity, ExternalBackend::Core{*m_client, *m_store, *m_encrypted, *m_nodes, m_clock});

@@ -498,9 +498,7 @@ void VoterNode::wasRemoved()
 Result<void> VoterNode::startServices()
 {
     const encryption::EncryptedStore::Setup secrets{
-        m_config.paths.state, m_identity.self.id,
-        [this] { return m_access->votersWithoutEncryption(access::Unrecorded::Omit); },
-        [this] {
+        m_config.paths.state, m_identity.self.id, [this] {
             return fromCallback<void>([this](const auto &done) { m_replica->purgeFiles(done); });
         }};
     m_encrypted = std::make_unique<encryption::EncryptedStore>(secrets, *m_store, m_clock);

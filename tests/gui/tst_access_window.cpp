@@ -76,9 +76,9 @@ private Q_SLOTS:
         desk.click("access.invite");
         desk.type("ann\t\t,\n");
         QVERIFY(desk.says("Enter a namespace."));
-        desk.client().failNext("access.tokens", {qd::code::notFound, "Unknown method"});
+        desk.client().failNext("kube.endpoint", {qd::code::conflict, "No API server"});
         desk.type("shop\n");
-        QVERIFY(desk.says("must be running and up to date"));
+        QVERIFY(desk.says("No API server"));
         QVERIFY(!desk.client().calls().contains("access.invite"));
     }
 

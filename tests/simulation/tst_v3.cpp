@@ -56,7 +56,7 @@ private Q_SLOTS:
         qInfo() << revisions << "revisions";
         QVERIFY(revisions > 1'000);
     }
-    void theFirstWriteNeedsEveryMember()
+    void theFirstWriteNeedsOnlyAQuorum()
     {
         Cluster cluster({.seed = 1});
         QVERIFY(settle(cluster));
@@ -64,17 +64,11 @@ private Q_SLOTS:
         const raft::NodeId follower = down % 3 + 1;
         cluster.crash(down);
         QVERIFY(executeOn(cluster, follower, kv::RangeRequest{"a"}));
-        const auto refused = executeOn(cluster, follower, kv::PutRequest{"a", "1"});
-        QVERIFY(!refused);
-        QCOMPARE(refused.error().code, code::unsupported);
-        QCOMPARE(cluster.leader()->replica().requiredFormat(), 1);
+        QVERIFY(executeOn(cluster, follower, kv::PutRequest{"a", "1"}));
 
         cluster.start(down);
-        QVERIFY(executeOn(cluster, follower, kv::PutRequest{"a", "1"}));
-        QCOMPARE(cluster.leader()->replica().requiredFormat(), 2);
-        cluster.crash(down);
-        cluster.run(10'000'000);
-        QVERIFY(executeOn(cluster, follower, kv::PutRequest{"a", "2"}));
+        QVERIFY(executeOn(cluster, down, kv::RangeRequest{"a"}));
+        QCOMPARE(v3StatusOf(cluster, down).keys, 1);
     }
     void aLinearizableReadWritesNoEntry()
     {

@@ -115,24 +115,6 @@ QDateTime dateOf(qint64 seconds)
     return seconds > 0 ? QDateTime::fromSecsSinceEpoch(seconds, Qt::UTC) : QDateTime();
 }
 
-template <class Flag>
-Result<void> requireSupport(const State &state, Flag KeyRecord::*flag, const QString &feature)
-{
-    QStringList names;
-    for (const Member &member : state.roster.members) {
-        const KeyRecord *record = recordOf(state, member);
-        const bool reserved = member.learner && member.machineId.isEmpty();
-        if (!reserved && !(record && record->*flag))
-            names.append(member.name);
-    }
-    if (names.isEmpty())
-        return {};
-    return fail(
-        code::conflict, QStringLiteral("These voters are too old to support %2, or have never "
-                                       "started: %1. Upgrade and start them, or remove them.")
-                            .arg(names.join(QStringLiteral(", ")), feature));
-}
-
 } // namespace
 
 bool isValidAdmin(const AccessEntry &entry)
@@ -210,16 +192,6 @@ QStringList unrecordedMembers(const State &state)
     return names;
 }
 
-Result<void> requireWorkerSupport(const State &state)
-{
-    return requireSupport(state, &KeyRecord::servesWorkers, "workers");
-}
-
-Result<void> requireSessionSupport(const State &state)
-{
-    return requireSupport(state, &KeyRecord::limitsSessions, "single sign-on");
-}
-
 Result<void> checkSession(const Peer &peer, qint64 now)
 {
     if (!peer.identity.name.startsWith(sso::kIdentityPrefix) || !peer.identity.nodeId.isEmpty())
@@ -228,18 +200,6 @@ Result<void> checkSession(const Peer &peer, qint64 now)
     if (remaining < 0 || remaining > (sso::kMaxHours + 1) * 3600LL)
         return refusal(reason::revoked, peer, "is past its session. Sign in again.");
     return {};
-}
-
-QStringList membersWithoutEncryption(const State &state, Unrecorded unrecorded)
-{
-    QStringList names;
-    for (const Member &member : state.roster.members) {
-        const KeyRecord *record = recordOf(state, member);
-        const bool reserved = member.learner && member.machineId.isEmpty();
-        if (record ? !record->decryptsSecrets : !reserved && unrecorded == Unrecorded::Include)
-            names.append(member.name);
-    }
-    return names;
 }
 
 AccessEntry entryOf(const State &state, const QString &key, const KeyRecord &record, qint64 now)

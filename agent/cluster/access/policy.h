@@ -51,18 +51,9 @@ const KeyRecord *recordOf(const State &state, const Member &member);
 /// The names of the members without a record.
 QStringList unrecordedMembers(const State &state);
 
-/// code::conflict names the members that are too old for workers, or have not said so yet.
-Result<void> requireWorkerSupport(const State &state);
-/// Likewise for single sign-on.
-Result<void> requireSessionSupport(const State &state);
-/// A certificate of single sign-on also ends on an open connection. One that lasts too long was
-/// renewed by an older voter.
+/// A certificate of single sign-on also ends on an open connection. One that lasts too long is
+/// refused as well.
 Result<void> checkSession(const security::Peer &peer, qint64 now);
-
-/// What to do with a member that has no record, and whose version is therefore unknown.
-enum class Unrecorded { Include, Omit };
-/// The names of the members that cannot decrypt secrets.
-QStringList membersWithoutEncryption(const State &state, Unrecorded unrecorded);
 
 /// `seen` holds this node's own observations by key, which may be newer than the records.
 QList<AccessEntry>

@@ -50,19 +50,11 @@ public:
     const Result<security::Authority> &installedCa() const { return m_ca.installed(); }
     /// code::conflict while the CA is being replaced.
     Result<security::Authority> issuer() const { return m_ca.issuer(); }
-    QStringList votersWithoutEncryption(Unrecorded unrecorded) const
-    {
-        return membersWithoutEncryption(m_registry.state(), unrecorded);
-    }
     /// Issues and records a console's certificate for a key that the agent holds. Returns
     /// `existing` instead while that is good. code::denied if the key was revoked.
     Task<QByteArray> certify(security::Identity identity, QByteArray keyPem, QByteArray existing);
     /// Revokes every console's key with this name.
     Task<> revokeNamed(QString name);
-    Result<void> requireSessionSupport() const
-    {
-        return access::requireSessionSupport(m_registry.state());
-    }
     /// Issues and records a certificate of single sign-on, and deletes the records of expired ones.
     Task<QByteArray> certifySession(QString name, QString role, QString csr, QDateTime expires);
     Task<> revokeSessions();

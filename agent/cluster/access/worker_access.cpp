@@ -269,8 +269,6 @@ WorkerAccess::enroll(api::WorkerJoinRequest request, QVersionNumber release)
 {
     const qint64 port = request.controlPort == 0 ? rpc::kControlPort : request.controlPort;
     QD_CO_TRY(validateWorker(request.machineId, request.name, request.address, port));
-    m_registry.refreshRoster();
-    QD_CO_TRY(requireWorkerSupport(m_registry.state()));
     if (m_directory.records().size() >= kMaxWorkers)
         co_return fail(
             code::limit, QStringLiteral("The cluster has %1 workers, which is the maximum. Remove "

@@ -226,7 +226,6 @@ void Admission::join(const CallOf<api::kClusterJoin> &call)
     who.etcdPort = port(call->etcdPort, who.etcdPort);
     who.controlPort = port(call->controlPort, who.controlPort);
     who.peerUrls = call->peerUrls.value_or(QStringList());
-    who.storeFormat = call->storeFormat.value_or(1);
     if (!isMachineId(who.nodeId) || who.name.isEmpty() || who.address.isEmpty()) {
         refuse(
             call, {code::badInput,

@@ -34,8 +34,7 @@ struct NewMember {
     quint16 peerPort = 2380;
     quint16 etcdPort = 2379;
     quint16 controlPort = 7443;
-    QStringList peerUrls = {};           ///< where the others find it, when it says so itself
-    std::optional<int> storeFormat = {}; ///< the newest that it reads; default: this agent's
+    QStringList peerUrls = {}; ///< where the others find it, when it says so itself
 };
 
 struct Admitted {

@@ -22,7 +22,7 @@ Result<void> requireMeshAddress(
         std::ranges::none_of(membership.members(), isOnMesh) || isOnMesh({machineId, {}, address}))
         return {};
     const QString advice = "This cluster uses a mesh. Add the machine with `qdctl node add`, or "
-                           "with `quarterdeckd join` of release 0.4 or later.";
+                           "with `quarterdeckd join`.";
     return fail(Error{code::badInput, advice}.with("reason", "mesh"));
 }
 

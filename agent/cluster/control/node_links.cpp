@@ -170,11 +170,7 @@ void NodeLinks::subscribe(
             QStringLiteral("as"), QCborMap{{QStringLiteral("role"), security::roleName(role)}});
     const QString name = nameOf(nodeId);
     const auto told = [this, nodeId, name, feed, answer](const Result<QCborMap> &result) {
-        if (!result && result.error().code == code::notFound) {
-            answer(fail(
-                code::unsupported,
-                QStringLiteral("The agent on %1 is too old to support this request.").arg(name)));
-        } else if (!result) {
+        if (!result) {
             answer(fail(lostNode(result.error(), lostSentence(name))));
         } else {
             m_links[nodeId].feeds.insert(result->value(QLatin1String("sub")).toInteger(), feed);

@@ -1,21 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/cluster/control/peers.h"
 
-#include "shared/net/rpc/unknown_method.h"
-
 namespace qd::control {
 
 Task<QCborMap> callPeer(
     NodeLinks *links, const QString &node, const char *method, const QCborMap &params,
     int deadlineMs)
 {
-    return fromCallback<QCborMap>([=](const auto &done) {
-        links->call(node, method, params, deadlineMs, [done](const Result<QCborMap> &reply) {
-            const bool isTooOld = !reply && rpc::isUnknownMethod(reply.error());
-            done(
-                isTooOld ? fail(code::unsupported, "its agent is too old to store images") : reply);
-        });
-    });
+    return fromCallback<QCborMap>(
+        [=](const auto &done) { links->call(node, method, params, deadlineMs, done); });
 }
 
 QStringList peersOf(const NodeLookup &nodes)

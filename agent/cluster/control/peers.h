@@ -23,7 +23,6 @@ Task<Reply> decodeReply(Task<QCborMap> call)
     co_return api::fromCbor<Reply>(*reply);
 }
 
-/// Fails with code::unsupported if that node's agent is too old to serve the method.
 template <class Request, class Reply>
 Task<Reply> callPeer(
     const NodeLookup &nodes, const QString &node, const api::Method<Request, Reply> &method,

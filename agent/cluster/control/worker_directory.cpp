@@ -181,11 +181,6 @@ void WorkerDirectory::admit(const NewMember &who, std::function<void(Result<Admi
         return done(invalid(
             QStringLiteral("The machine %1 is a worker. Promote it with: qdctl node promote %2")
                 .arg(who.nodeId, m_records.value(who.nodeId).name)));
-    // The first release with workers is also the first with store format 2.
-    if (!m_records.isEmpty() && who.storeFormat == 1)
-        return done(fail(
-            code::unsupported,
-            QStringLiteral("This agent is too old for a cluster that has workers. Upgrade it.")));
     const auto unique =
         requireUnique(withWorkers({}), {who.nodeId, who.name, who.address, who.controlPort, {}});
     if (!unique)

@@ -153,15 +153,6 @@ Task<> NodeRecords::update(Edit edit)
 void NodeRecords::admit(
     const control::NewMember &who, std::function<void(Result<control::Admitted>)> done)
 {
-    if (who.storeFormat.value_or(store::kStoreFormat) < 2)
-        return done(fail(
-            code::unsupported,
-            QStringLiteral("This cluster uses an external etcd. Upgrade the node's agent first.")));
-    const auto readable = encryption::checkJoiningVoter(
-        m_store.getLocal({.key = encryption::kRecordKey}),
-        who.storeFormat.value_or(encryption::kEncryptedFormat));
-    if (!readable)
-        return done(fail(readable.error()));
     const auto member = std::make_shared<MemberInfo>(MemberInfo{
         QRandomGenerator::system()->generate64() | 1, who.nodeId, who.name, who.address,
         who.etcdAddress, who.peerPort, who.etcdPort, who.controlPort});

@@ -224,7 +224,7 @@ void ClusterMembership::admit(
             answer->value(QLatin1String("members")).toArray()});
     };
     QCborMap params = toMap(member);
-    params.insert(kStoreFormat, who.storeFormat.value_or(encryption::kEncryptedFormat));
+    params.insert(kStoreFormat, encryption::kEncryptedFormat);
     askLeader(kAdmit, params, m_clock.monotonicMs() + kAdmitMs, settled);
 }
 
@@ -298,18 +298,6 @@ void ClusterMembership::settleHere(
         return transferHere(id, done);
     if (method == kPromote)
         return promoteHere(id, done);
-    if (method == kAdmit && params.value(kStoreFormat).toInteger(1) < m_replica.requiredFormat())
-        return done(fail(
-            code::unsupported,
-            QStringLiteral("This cluster uses etcd's v3 API, which the joining agent does not "
-                           "support. Upgrade that agent and join again.")));
-    if (method == kAdmit) {
-        const auto readable = encryption::checkJoiningVoter(
-            m_replica.machine().get({.key = encryption::kRecordKey}),
-            params.value(kStoreFormat).toInteger(1));
-        if (!readable)
-            return done(fail(readable.error()));
-    }
     const QList<Endpoint> peerUrls = endpointsFromArray(params.value(kPeerUrls).toArray());
     auto entry = memberFromMap(params);
     if (method == kReserve)

@@ -4,7 +4,6 @@
 #include "agent/cluster/membership/recovery.h"
 #include "shared/async/run_all.h"
 #include "shared/net/rpc/dial.h"
-#include "shared/net/rpc/unknown_method.h"
 #include "shared/net/security/pki_folder.h"
 #include "shared/net/security/trust.h"
 #include "shared/net/security/verify.h"
@@ -44,10 +43,7 @@ Task<MemberReport> queryMember(node::MemberInfo member, security::Credentials cr
     QD_CO_TRY_ASSIGN(dialled, co_await dialling);
     QObject::connect(context.get(), &QObject::destroyed, [connection = dialled->connection] {});
     QD_CO_TRY_ASSIGN(status, co_await query(dialled->connection.get(), api::kRaftLocal));
-    auto last = co_await query(dialled->connection.get(), api::kRaftLastEntry);
-    if (!last && rpc::isUnknownMethod(last.error())) // an older agent; its term is an upper bound
-        last = api::LogPosition{status->term, status->lastIndex};
-    QD_CO_TRY(last);
+    QD_CO_TRY_ASSIGN(last, co_await query(dialled->connection.get(), api::kRaftLastEntry));
     MemberReport report;
     if (node::idFromText(status->raftId) != member.id)
         report.failure = QStringLiteral("another member has its address");

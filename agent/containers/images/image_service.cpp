@@ -335,7 +335,7 @@ Task<QString> ImageService::Private::removeFromCatalog(api::ImageRemove request)
     co_return imported->digest;
 }
 
-/// Calls only the nodes that list the image: an older agent would remove its own of that name.
+/// Calls only the nodes that list the image.
 Task<ImageListing> ImageService::Private::removeFromRkt(api::ImageRemove request)
 {
     const api::ImageDelete deletion{request.name, kRktRuntime, {}};

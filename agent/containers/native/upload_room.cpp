@@ -48,7 +48,7 @@ Task<UploadRoom> reserveUpload(QThreadPool *workers, Layout layout, int pid, QSt
 {
     if (command->value(0) != QLatin1String(tree::kToolCommand) || command->value(1) != u"write")
         co_return UploadRoom();
-    qint64 bytes = 0; // a client of version 0.3 does not say
+    qint64 bytes = 0;
     if (const QLatin1String option(tree::kRoomOption); command->last().startsWith(option)) {
         const QString number = command->takeLast().mid(option.size());
         QD_CO_TRY(require(matchesWhole(number, "[0-9]{1,18}"), "Invalid size of the upload"));

@@ -131,7 +131,7 @@ struct StateDocument {
     qint32 mainPid = 0;
     qint64 sinceUs = 0; ///< wall clock of the last change of the active state; 0 = unknown
     StartOutcome start; ///< of the last start that fleet has asked for
-    /// The last RunRequest that the node has run. Absent: its agent is too old to run any.
+    /// The last RunRequest that the node has run. Absent: it is a fleetd, which runs none.
     std::optional<QString> requestId = {};
 
     bool operator==(const StateDocument &) const = default;
@@ -142,7 +142,7 @@ std::optional<StateDocument> readState(const QByteArray &json);
 struct LeaseDocument {
     QString machineId;
     int version = 1;
-    bool leads = false; ///< it does all of the leader's work, unlike fleetd and agents before 0.3
+    bool leads = false; ///< it does all of the leader's work, unlike fleetd
 
     bool operator==(const LeaseDocument &) const = default;
 };

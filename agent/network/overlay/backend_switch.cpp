@@ -42,9 +42,14 @@ Task<> BackendSwitch::run(QString configKey, api::NetworkBackend request)
     const QByteArray original = stored->node.value;
     QD_CO_TRY_ASSIGN(steps, switchSteps(original, encrypts ? Backend::WireGuard : Backend::Vxlan));
 
+    if (!encrypts) { // first, or the leader would switch back
+        const auto choice = store::putRequest(kUnencryptedKey, kChosenByAdmin);
+        QD_CO_TRY(co_await store::write(m_store, choice));
+    }
+
     QByteArray current = original;
     if (!request.force) {
-        const api::NetworkSwitchCheck preflight{{}, encrypts};
+        const api::NetworkSwitchCheck preflight{.tools = encrypts, .kernel = request.needsKernel};
         if (const auto able = co_await checkNodes(preflight); !able)
             co_return fail(able.error().during("Cannot switch to " + request.name));
     }
@@ -91,12 +96,7 @@ Task<> BackendSwitch::checkNode(control::Member node, api::NetworkSwitchCheck ch
     const auto checked = co_await checking;
     if (checked)
         co_return {};
-    const QString cause = checked.error().text();
-    // Older voters and older workers refuse the method with different codes.
-    if (cause.contains(api::kNodeNetworkCheck.name) &&
-        (checked.error().code == code::notFound || checked.error().code == code::unsupported))
-        co_return fail(code::unsupported, "The agent on " + node.name + " is too old. Upgrade it");
-    co_return fail(code::conflict, node.name + ": " + cause);
+    co_return fail(code::conflict, node.name + ": " + checked.error().text());
 }
 
 Task<> BackendSwitch::checkNodes(api::NetworkSwitchCheck check)

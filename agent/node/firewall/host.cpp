@@ -4,6 +4,7 @@
 #include "agent/cluster/config/config.h"
 #include "shared/os/files.h"
 #include "shared/os/process.h"
+#include "shared/os/replace_file.h"
 #include "shared/protocol/api/methods/mesh.h"
 
 #include <QFile>

@@ -3,20 +3,15 @@
 
 #include "agent/cluster/config/config.h"
 #include "agent/kube/core/cache.h"
+#include "agent/kube/core/system_namespace.h"
 #include "agent/network/overlay/firewall_keeper.h"
 #include "agent/node/firewall/denials.h"
 #include "agent/node/firewall/host.h"
-#include "shared/protocol/upgrade/history.h"
 
 #include <unistd.h>
 
 namespace qd::firewall {
 namespace {
-
-kube::Key systemNamespaceKey()
-{
-    return {kube::Kind::Namespace, {}, QStringLiteral("kube-system")};
-}
 
 class Service final : public operations::Feature {
 public:
@@ -30,7 +25,7 @@ public:
             update();
         });
         connect(&context.kubernetes.cache, &kube::Cache::changed, this, [this](const auto &change) {
-            if (change.object().key == systemNamespaceKey())
+            if (change.object().key == kube::systemNamespaceKey())
                 settleAdmission();
         });
         if (auto monitor = network::KernelMonitor::open([this] { update(); }))
@@ -44,9 +39,10 @@ private:
     /// An upgrade must open no port, so a cluster that admitted only its nodes goes on doing that.
     void settleAdmission()
     {
-        if (const auto system = m_context.kubernetes.state().find(systemNamespaceKey())) {
+        const kube::State &state = m_context.kubernetes.state();
+        if (state.find(kube::systemNamespaceKey())) {
             const bool wasClosed =
-                upgrade::historyOf(system->json).lacked(upgrade::Rule::OpenFirewall);
+                kube::upgradeHistoryOf(state).lacked(upgrade::Rule::OpenFirewall);
             const auto stored =
                 storeAdmission(m_context.config, wasClosed ? Admission::Nodes : Admission::Anyone);
             m_keeper.setError("open-firewall", stored ? QString() : stored.error().text());

@@ -194,8 +194,6 @@ private:
     /// The store notices a lost connection by itself, so other failures need no action.
     void handleReply(const Result<QCborMap> &reply)
     {
-        if (!reply && reply.error().code == code::notFound) // an older voter
-            m_timer.stop();
         const auto decoded =
             reply ? api::fromCbor<api::HeartbeatReply>(*reply) : fail(reply.error());
         const bool wasWanted = std::exchange(m_isWanted, decoded && decoded->wantsHealth);

@@ -13,7 +13,7 @@ namespace {
 /// The ends of a connection, as this machine and as the voter see them.
 struct PathEnds {
     QHostAddress local, remote;
-    QHostAddress seenLocal, seenRemote; ///< null if the agent is too old
+    QHostAddress seenLocal, seenRemote;
 };
 
 /// An agent that listens on all addresses reports IPv4 ones as ::ffff:A.B.C.D.
@@ -62,8 +62,7 @@ Task<QString> findNat(Invitation invitation, QString address)
         if (!ends)
             continue;
         // With another address of its own, as in a VPN, the node will not use this path.
-        if (ends->seenLocal.isNull() ||
-            (!address.isEmpty() && QHostAddress(address) != ends->local))
+        if (!address.isEmpty() && QHostAddress(address) != ends->local)
             co_return QString();
         if (ends->seenRemote != ends->remote) { // an outside address, or a load balancer
             const QString own = ends->seenRemote.toString();

@@ -38,12 +38,6 @@ Task<WorkerIdentity> joinThrough(Config config, security::JoinToken token, QStri
     auto asking = fromCallback<QCborMap>(
         [&](const auto &done) { client->ask(api::kWorkerJoin.name, api::toMap(*request), done); });
     const auto answer = co_await asking;
-    if (!answer && answer.error().code == code::notFound)
-        co_return fail(
-            code::unsupported,
-            QStringLiteral(
-                "The agent at %1 is too old to support workers. Upgrade all voters first.")
-                .arg(peer));
     const auto reply = answer ? api::fromCbor<api::WorkerJoinReply>(*answer) : fail(answer.error());
     QD_CO_TRY(reply);
     QD_CO_TRY(saveGivenOutsideAddresses(config));

@@ -9,9 +9,7 @@
 
 namespace qd::workers {
 
-/// Version 2 adds Message::Type::Compressed, and version 3 Message::Type::Delta.
 inline constexpr int kFeedVersion = 3;
-inline constexpr int kOldestFeedVersion = 1;
 inline constexpr int kMaxMessageBytes = 4 << 20;
 inline constexpr int kMaxRequestsInFlight = 256;
 

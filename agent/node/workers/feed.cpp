@@ -32,21 +32,20 @@ struct Session : QObject {
     std::unique_ptr<Channel> channel;
     bool isSyncing = false; ///< for the snapshot
     bool isAttached = false;
-    int version = 0;
     qsizetype snapshotBytes = 0;
     int requests = 0; ///< in flight
 };
 
 /// Making a change smaller pays only if several workers receive it.
-Message::Type typeFor(const Change &change, int version, bool isForSeveral)
+Message::Type typeFor(const Change &change, bool isForSeveral)
 {
     using Type = Message::Type;
     constexpr qsizetype kMinCompressedBytes = 1024;
     if (change.isRemoval)
         return Type::Remove;
-    if (!isForSeveral || version < 2 || change.node.value.size() < kMinCompressedBytes)
+    if (!isForSeveral || change.node.value.size() < kMinCompressedBytes)
         return Type::Put;
-    return version < 3 || change.previous.isEmpty() ? Type::Compressed : Type::Delta;
+    return change.previous.isEmpty() ? Type::Compressed : Type::Delta;
 }
 
 QByteArray encodeChange(const Change &change, Message::Type type)
@@ -143,7 +142,7 @@ Result<Worker> Feed::describe(const QString &machineId) const
 
 void Feed::accept(const rpc::CallOf<api::kWorkerFeed> &call)
 {
-    if (call->version < kOldestFeedVersion) // a newer worker must also speak this version
+    if (call->version < kFeedVersion) // a newer worker must also speak this version
         return call.reply(fail(code::unsupported, QStringLiteral("Unknown feed version")));
     const auto worker = describe(call.caller().identity.nodeId);
     if (!worker)
@@ -155,7 +154,6 @@ void Feed::accept(const rpc::CallOf<api::kWorkerFeed> &call)
     close(id, {code::conflict, QStringLiteral("The worker has connected again")});
     Session &session = *(m_sessions[id] = std::make_unique<Session>());
     session.worker = *worker;
-    session.version = call->version;
     session.channel = std::make_unique<Channel>(
         stream, Channel::Callbacks{
                     [this, &session](const Message &message) { return serve(session, message); },
@@ -230,7 +228,7 @@ void Feed::apply(const store::Event &event)
     for (auto it = deliveries.begin(); it != deliveries.end(); ++it) {
         Session &session = *m_sessions.at(it.key());
         for (const Change &change : *it) {
-            const Message::Type type = typeFor(change, session.version, isForSeveral);
+            const Message::Type type = typeFor(change, isForSeveral);
             session.channel->queue(frames[{type, change.node.key}].encode(change, type));
         }
         session.channel->queue(commit);
@@ -285,7 +283,7 @@ void Feed::sendSnapshot(Session &session)
         CachedFrame plain;
         const QList<Change> view = m_views.attach(session.worker.machineId, m_clock.monotonicMs());
         for (const Change &change : view) {
-            const Message::Type type = typeFor(change, session.version, true);
+            const Message::Type type = typeFor(change, true);
             CachedFrame &frame = type == Message::Type::Put ? plain : m_compressed[change.node.key];
             session.channel->queue(frame.encode(change, type));
         }

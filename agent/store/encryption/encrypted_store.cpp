@@ -234,16 +234,10 @@ Task<QByteArray> EncryptedStore::keyForWriting()
     }
 }
 
-/// A new cluster that has an older voter by now is treated like an upgraded one.
 Task<> EncryptedStore::createFirstKey(quint64 recordIndex)
 {
     QD_CO_TRY_ASSIGN(record, nextRecord());
     WriteRequest request = store::putRequest(kRecordKey, encodeRecord(*record));
-    if (const QStringList names = m_setup.outdatedVoters(); !names.isEmpty()) {
-        qCWarning(lcSecurity).noquote() << "Secrets are not encrypted. Upgrade" << names.join(", ")
-                                        << "and run `qdctl encryption enable`";
-        request = store::deleteRequest(kRecordKey);
-    }
     request.prevIndex = recordIndex;
     const auto written = co_await store::write(m_raw, request);
     if (!written && !isLostRace(written.error()))

@@ -15,8 +15,6 @@ public:
     struct Setup {
         QString stateDirectory;
         quint64 memberId = 0;
-        /// The names of the voters that are known to run an agent without encryption.
-        std::function<QStringList()> outdatedVoters;
         /// Deletes the log entries and snapshots that the current state supersedes.
         std::function<Task<>()> purge;
     };

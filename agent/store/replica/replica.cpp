@@ -183,7 +183,7 @@ void Replica::receive(NodeId from, PeerKind kind, QByteArrayView payload)
 {
     if (!m_raft || m_failed)
         return;
-    if (receiveFormat(from, kind, payload))
+    if (answerFormatQuery(from, kind, payload))
         return;
     if (kind == PeerKind::Asks) {
         m_world.peers.send(from, PeerKind::Knows, encode(acquaintance(from)));

@@ -146,8 +146,6 @@ public:
     }
     const kv::Keyspace &v3() const { return m_v3; }
     kv::Status v3Status() const;
-    /// The format version that a new member must support.
-    int requiredFormat() const;
     /// Calls `what` with the next pump.
     void defer(std::function<void()> what);
     /// Leader only (code::noLeader with detail "leader"); `done` when the membership that it leads
@@ -199,7 +197,6 @@ private:
         /// Set instead of `request` and `done`.
         QByteArray v3;
         kv::ResponseHandler v3Done;
-        qint64 createdMs = 0;
     };
     struct Reading {
         GetRequest request;
@@ -209,11 +206,6 @@ private:
         bool asked = false;
         raft::Index index = 0;     // 0: not known yet
         std::vector<Done> waiters; ///< set instead of `request` and `done`
-    };
-    /// What another member answered when it was asked for its format version.
-    struct PeerFormat {
-        int version = 0; ///< 0: no answer yet
-        qint64 sinceMs = 0;
     };
     struct Changing {
         raft::Term term = 0;
@@ -334,9 +326,7 @@ private:
     void continuePurge();
 
     // v3.cpp
-    bool receiveFormat(raft::NodeId from, PeerKind kind, QByteArrayView payload);
-    int formatOf(raft::NodeId member);
-    Result<void> findV3Support(qint64 waitedMs);
+    bool answerFormatQuery(raft::NodeId from, PeerKind kind, QByteArrayView payload);
     Result<void> proposeV3(quint64 id, const QByteArray &bytes);
     Result<qint64> admitV3(const kv::Request &request);
     void applyV3(raft::Index index, const Command &command);
@@ -418,7 +408,6 @@ private:
     kv::Keyspace m_v3{[this](std::function<void()> what) { defer(std::move(what)); }};
     bool m_v3Enabled = false; // part of the state
     kv::AutoCompactor m_v3Compactor{m_options.v3Retention};
-    std::map<raft::NodeId, PeerFormat> m_formats;
     std::map<raft::Index, qint64> m_v3Puts; // of the entries that this member has proposed
     Reading m_sharedRead;                   // starts with the next pump
 

@@ -45,8 +45,7 @@ void Replica::submit(Pending pending, qint64 timeoutMs)
             {code::noSpace, QStringLiteral("disk full: this member has no space left"), {}, {}});
         return;
     }
-    pending.createdMs = m_world.clock.monotonicMs();
-    pending.deadlineMs = pending.createdMs + timeoutMs;
+    pending.deadlineMs = m_world.clock.monotonicMs() + timeoutMs;
     pending.since = m_applied;
     Pending &kept = m_pending.emplace(id, std::move(pending)).first->second;
     if (m_raft && !m_failed)
@@ -211,12 +210,8 @@ void Replica::route(quint64 id, Pending &pending)
     if (leader == kNobody || m_world.clock.monotonicMs() >= pending.deadlineMs)
         return;
     const bool isV3 = !pending.v3.isEmpty();
-    // Here as well as on the leader, which may be too old to say why it refuses.
-    const auto supported =
-        isV3 ? findV3Support(m_world.clock.monotonicMs() - pending.createdMs) : Result<void>();
-    if (isLeader() || !supported) {
-        const auto proposed = !supported                                      ? supported
-                              : pending.everSent && !remembers(pending.since) ? tooLate()
+    if (isLeader()) {
+        const auto proposed = pending.everSent && !remembers(pending.since) ? tooLate()
                               : isV3 ? proposeV3(id, pending.v3)
                                      : proposeWrite(id, pending.request);
         if (!proposed) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-// The part of Replica that drives the v3 keyspace, and decides when it may be switched on.
+// The part of Replica that drives the v3 keyspace.
 #include "agent/store/replica/replica.h"
 #include "agent/store/v3/requests.h"
 #include "shared/base/log.h"
@@ -8,14 +8,7 @@ namespace qd::store {
 namespace {
 
 /// The payload of PeerKind::Asks that requests the format version, and the start of the response.
-/// An agent of version 1 ignores the payload and responds with an Acquaintance. A new frame type
-/// would make it close the connection.
 constexpr QByteArrayView kFormatQuery = "format";
-constexpr qint64 kFormatRetryMs = 200;
-/// An agent can be replaced by an older one, so its response does not count for long.
-constexpr qint64 kFormatValidMs = 5'000;
-/// Shorter than etcdctl's timeout.
-constexpr qint64 kFormatWaitMs = 3'000;
 
 } // namespace
 
@@ -80,79 +73,14 @@ QString Replica::v3QuotaMessage() const
         .arg(m_options.v3QuotaBytes);
 }
 
-/// A member that is added now also receives the entries that are not applied yet.
-int Replica::requiredFormat() const
+/// Before the first v3 entry, a member of 0.5 asks all others for their format version. False if
+/// the frame has another purpose.
+bool Replica::answerFormatQuery(raft::NodeId from, PeerKind kind, QByteArrayView payload)
 {
-    if (m_v3Enabled)
-        return kStoreFormat;
-    const raft::Log &log = m_raft->log();
-    for (auto index = std::max(m_applied + 1, log.firstIndex()); index <= log.lastIndex();
-         ++index) {
-        const raft::Entry &entry = log.at(index);
-        if (entry.type == raft::EntryType::Command && isV3Command(entry.data))
-            return kStoreFormat;
-    }
-    return 1;
-}
-
-/// False if the frame has another purpose.
-bool Replica::receiveFormat(raft::NodeId from, PeerKind kind, QByteArrayView payload)
-{
-    const bool isFormat = payload.startsWith(kFormatQuery);
-    if (kind == PeerKind::Asks && isFormat) {
-        m_world.peers.send(from, PeerKind::Knows, kFormatQuery.toByteArray() + char(kStoreFormat));
-        return true;
-    }
-    if (kind != PeerKind::Knows || m_firstStart || !m_formats.contains(from))
+    if (kind != PeerKind::Asks || !payload.startsWith(kFormatQuery))
         return false;
-    m_formats[from] = {isFormat ? quint8(payload.back()) : 1, m_world.clock.monotonicMs()};
-    routeAll();
-    wake();
+    m_world.peers.send(from, PeerKind::Knows, kFormatQuery.toByteArray() + char(kStoreFormat));
     return true;
-}
-
-/// 0 until the member has responded.
-int Replica::formatOf(raft::NodeId member)
-{
-    const qint64 now = m_world.clock.monotonicMs();
-    const auto [at, isNew] = m_formats.try_emplace(member);
-    PeerFormat &format = at->second;
-    const qint64 validMs = format.version >= kStoreFormat ? kFormatValidMs : kFormatRetryMs;
-    if (isNew || now - format.sinceMs > validMs) {
-        format = {0, now};
-        m_world.peers.send(member, PeerKind::Asks, kFormatQuery.toByteArray());
-    }
-    return format.version;
-}
-
-/// code::noLeader: responses are outstanding, and the write is tried again.
-Result<void> Replica::findV3Support(qint64 waitedMs)
-{
-    if (requiredFormat() == kStoreFormat)
-        return {};
-    std::vector<raft::NodeId> members = raft::allVoters(m_raft->membership());
-    const std::vector<raft::NodeId> &learners = m_raft->membership().learners;
-    members.insert(members.end(), learners.begin(), learners.end());
-    std::erase(members, m_options.raft.id);
-    raft::NodeId silent = raft::kNobody;
-    for (const raft::NodeId member : members) {
-        const int version = formatOf(member);
-        if (version == 0)
-            silent = member;
-        else if (version < kStoreFormat)
-            return fail(
-                code::unsupported,
-                QStringLiteral("the v3 API is not enabled: member %1 runs an older agent; upgrade "
-                               "every member first")
-                    .arg(member, 0, 16));
-    }
-    if (silent == raft::kNobody)
-        return {};
-    return fail(
-        waitedMs < kFormatWaitMs ? code::noLeader : code::unsupported,
-        QStringLiteral("the v3 API is not enabled: member %1 has not confirmed that it supports "
-                       "it; start or remove that member")
-            .arg(silent, 0, 16));
 }
 
 /// The number of the request's puts, if it is within the work budget. code::noLeader: it might not
@@ -177,7 +105,6 @@ Result<void> Replica::proposeV3(quint64 id, const QByteArray &bytes)
     const auto request = kv::decodeRequest(bytes);
     if (!request)
         return fail(code::limit, request.error().text());
-    QD_TRY(findV3Support(0));
     const bool grows = kv::effectOf(*request) == kv::Effect::Growth;
     if (auto room = findRoom(); !room) {
         if (grows)

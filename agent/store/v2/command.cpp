@@ -194,11 +194,6 @@ Result<Command> decodeCommand(QByteArrayView bytes)
     return command;
 }
 
-bool isV3Command(QByteArrayView bytes)
-{
-    return ByteReader(bytes).number<quint16>() == quint16(CommandType::V3);
-}
-
 QByteArray encodeRequest(const WriteRequest &request)
 {
     QByteArray out;

@@ -37,8 +37,6 @@ struct Command {
 
 QByteArray encodeCommand(const Command &command);
 Result<Command> decodeCommand(QByteArrayView bytes);
-/// Looks only at the type.
-bool isV3Command(QByteArrayView bytes);
 
 /// A request as it travels from a follower to the leader.
 QByteArray encodeRequest(const WriteRequest &request);

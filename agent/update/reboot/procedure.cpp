@@ -258,7 +258,7 @@ Task<bool> RebootProcedure::awaitTurn()
 }
 
 /// What this node waits for by the table of operations; empty if nothing, or if it has waited long
-/// enough. An older voter cannot tell, and nothing waited for operations with it.
+/// enough.
 Task<QString> RebootProcedure::findOtherWork(RebootFacts facts)
 {
     const PlannedWork own{
@@ -271,14 +271,12 @@ Task<QString> RebootProcedure::findOtherWork(RebootFacts facts)
     const QStringList voters =
         facts.voters.contains(m_self) ? QStringList{m_self} : facts.voters.values();
     QString obstacle;
-    bool hasOlderVoter = false;
     for (const QString &voter : voters) {
         const auto reply = co_await control::callPeer(
             &m_links, voter, api::kNodeWork.name, QCborMap(), kWorkCallMs);
         auto running = reply.and_then(api::fromCbor<api::Items<PlannedWork>>);
         if (!running) {
-            hasOlderVoter |= running.error().code == code::unsupported;
-            obstacle = hasOlderVoter ? QString() : health::obstacleOf(running.error());
+            obstacle = health::obstacleOf(running.error());
             continue;
         }
         // After the drain, a move is its own step, and a deployment no longer needs the node.

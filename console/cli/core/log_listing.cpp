@@ -67,7 +67,7 @@ public:
             session::snapshot(m_run.client(), m_listing.collection),
             [this](const Result<session::Snapshot> &snapshot) {
                 if (!snapshot)
-                    return failWith(snapshot.error());
+                    return m_run.fail(snapshot.error());
                 printAll(snapshot->revision, select(snapshot->rows));
                 m_run.finish();
             });
@@ -79,7 +79,9 @@ public:
         using session::Subscription;
         m_run.onInterrupt([this] { m_run.finish(); });
         m_live = m_run.client().subscribe(m_listing.collection);
-        connect(m_live.get(), &Subscription::failed, this, &LogPrinter::failWith);
+        connect(m_live.get(), &Subscription::failed, this, [this](const Error &error) {
+            m_run.fail(error);
+        });
         connect(m_live.get(), &Subscription::reset, this, &LogPrinter::printNew);
         connect(
             m_live.get(), &Subscription::changed, this,
@@ -96,16 +98,6 @@ public:
     }
 
 private:
-    void failWith(const Error &error)
-    {
-        if (error.code != code::notFound)
-            return m_run.fail(error);
-        m_run.fail(
-            {code::unsupported,
-             QStringLiteral("This node's agent keeps no %1 log. Upgrade it or use another node.")
-                 .arg(m_listing.collection)});
-    }
-
     /// The rows that pass the filters, oldest first. --lines limits the first selection only.
     QList<LogListing::Row> select(QList<QCborMap> rows)
     {

@@ -3,7 +3,6 @@
 
 #include "console/client/session/calls.h"
 #include "shared/async/async.h"
-#include "shared/net/rpc/unknown_method.h"
 #include "shared/protocol/api/methods/health.h"
 #include "shared/protocol/health/wording.h"
 
@@ -14,10 +13,8 @@ Task<QStringList> siteWarnings(Client &client, Node node, Departure departure)
     auto asking = fromFuture(call(client, api::kNodeSites, {node.id}));
     const auto reply = co_await asking;
     QStringList warnings;
-    if (!reply && (departure == Departure::Plan || !rpc::isUnknownMethod(reply.error())))
-        warnings +=
-            "Cannot check which sites go down: " +
-            (rpc::isUnknownMethod(reply.error()) ? "the agent is too old" : reply.error().text());
+    if (!reply)
+        warnings += "Cannot check which sites go down: " + reply.error().text();
 
     QMap<QString, QStringList> byCause;
     for (const api::LostSite &each : reply ? reply->items : QList<api::LostSite>()) {

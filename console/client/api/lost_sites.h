@@ -10,7 +10,6 @@ namespace qd::session {
 enum class Departure {
     Drain, ///< its ingress stays
     Whole,
-    Plan, ///< as Whole, but an agent that is too old to tell gets a warning too
 };
 
 /// Warnings that name the sites that go down with the node, or that say why they are unknown. It

@@ -40,11 +40,9 @@ Task<> checkVoter(Client &client, Node node)
     if (listed->role != Node::Role::Follower && listed->role != Node::Role::Leader)
         co_return stillPending("it has not caught up");
     auto listing = fromFuture(call(client, api::kAccessList));
-    const auto entries = co_await listing;
-    if (!entries && entries.error().code != code::notFound) // older agents record no keys
-        co_return fail(entries.error());
+    QD_CO_TRY_ASSIGN(entries, co_await listing);
     // A member without a record is listed under its machine ID.
-    if (entries && std::ranges::count(entries->items, node.id, &AccessEntry::id) > 0)
+    if (std::ranges::count(entries->items, node.id, &AccessEntry::id) > 0)
         co_return stillPending("it has not recorded its key");
     co_return {};
 }

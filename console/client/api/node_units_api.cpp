@@ -5,40 +5,9 @@
 #include "console/client/api/unit_web.h"
 #include "console/client/session/calls.h"
 #include "shared/formats/codec/codec.h"
-#include "shared/net/rpc/unknown_method.h"
 
 namespace qd::session {
 namespace {
-
-/// An agent that knows none of this says that there is no such method, or collection.
-Error explained(const Error &error)
-{
-    if (!rpc::isUnknownMethod(error))
-        return error;
-    return {
-        code::unsupported,
-        QStringLiteral("The node's agent does not support this request. Upgrade it."),
-        {},
-        nullptr};
-}
-
-/// The rows of another subscription, with its errors explained.
-class Explained final : public Subscription {
-public:
-    explicit Explained(std::unique_ptr<Subscription> rows)
-        : m_rows(std::move(rows))
-    {
-        connect(m_rows.get(), &Subscription::reset, this, &Subscription::reset);
-        connect(m_rows.get(), &Subscription::changed, this, &Subscription::changed);
-        connect(m_rows.get(), &Subscription::failed, this, [this](const Error &error) {
-            Q_EMIT failed(explained(error));
-        });
-    }
-    qint64 revision() const override { return m_rows->revision(); }
-
-private:
-    std::unique_ptr<Subscription> m_rows;
-};
 
 template <class T>
 QFuture<Result<QList<T>>> rowsOf(Client &client, const QString &collection, const QCborMap &params)
@@ -47,17 +16,9 @@ QFuture<Result<QList<T>>> rowsOf(Client &client, const QString &collection, cons
         .then([](const Result<Snapshot> &all) -> Result<QList<T>> {
             auto listing = decodeSnapshot<T>(all);
             if (!listing)
-                return fail(explained(listing.error()));
+                return fail(listing.error());
             return std::move(listing->items);
         });
-}
-
-template <class T>
-QFuture<Result<T>> explained(QFuture<Result<T>> reply)
-{
-    return reply.then([](const Result<T> &result) -> Result<T> {
-        return result ? result : fail(explained(result.error()));
-    });
 }
 
 UnitActed readActed(const api::UnitActionResult &acted)
@@ -98,7 +59,7 @@ QCborMap NodeUnitsApi::params(const QString &unit) const
 std::unique_ptr<Subscription>
 NodeUnitsApi::watch(const QString &collection, const QString &unit) const
 {
-    return std::make_unique<Explained>(m_client.subscribe(collection, params(unit)));
+    return m_client.subscribe(collection, params(unit));
 }
 
 QFuture<Result<QList<NodeUnit>>> NodeUnitsApi::units() const
@@ -113,14 +74,13 @@ QFuture<Result<QList<NodeJob>>> NodeUnitsApi::jobs() const
 
 QFuture<Result<NodeUnitDetails>> NodeUnitsApi::status(const QString &unit) const
 {
-    return explained(call(m_client, api::kNodeUnitStatus, {unit}, options()));
+    return call(m_client, api::kNodeUnitStatus, {unit}, options());
 }
 
 QFuture<Result<QList<UnitLinks>>> NodeUnitsApi::links(const QStringList &units) const
 {
     return mapResult(
-        explained(call(m_client, api::kNodeUnitLinks, {units}, options())),
-        &api::Items<UnitLinks>::items);
+        call(m_client, api::kNodeUnitLinks, {units}, options()), &api::Items<UnitLinks>::items);
 }
 
 QFuture<Result<QList<UnitLinks>>> NodeUnitsApi::allLinks(const QString &also) const
@@ -152,26 +112,25 @@ QFuture<Result<UnitActed>>
 NodeUnitsApi::act(const QString &verb, const QString &unit, bool wait) const
 {
     return mapResult(
-        explained(
-            call(m_client, api::kNodeUnitAct, {verb, unit, wait}, wait ? options(0) : options())),
+        call(m_client, api::kNodeUnitAct, {verb, unit, wait}, wait ? options(0) : options()),
         readActed);
 }
 
 QFuture<Result<void>> NodeUnitsApi::cancel(const QString &job) const
 {
-    return explained(call(m_client, api::kNodeUnitCancel, {job}, options()));
+    return call(m_client, api::kNodeUnitCancel, {job}, options());
 }
 
 QFuture<Result<void>>
 NodeUnitsApi::kill(const QString &unit, const QString &signal, qint32 pid) const
 {
-    return explained(call(m_client, api::kNodeUnitKill, {unit, signal, pid}, options()));
+    return call(m_client, api::kNodeUnitKill, {unit, signal, pid}, options());
 }
 
 QFuture<Result<void>>
 NodeUnitsApi::set(const QString &unit, const QStringList &settings, bool runtime) const
 {
-    return explained(call(m_client, api::kNodeUnitSet, {unit, settings, runtime}, options()));
+    return call(m_client, api::kNodeUnitSet, {unit, settings, runtime}, options());
 }
 
 std::unique_ptr<ByteStream> NodeUnitsApi::run(const UnitRun &what) const
@@ -182,8 +141,7 @@ std::unique_ptr<ByteStream> NodeUnitsApi::run(const UnitRun &what) const
 QFuture<Result<NodeUnitFiles>> NodeUnitsApi::files(const QString &unit) const
 {
     return mapResult(
-        explained(call(m_client, api::kNodeUnitFiles, {unit}, options())),
-        [](const api::UnitFiles &all) {
+        call(m_client, api::kNodeUnitFiles, {unit}, options()), [](const api::UnitFiles &all) {
             return NodeUnitFiles{all.name, all.files, all.override, all.full};
         });
 }
@@ -191,9 +149,9 @@ QFuture<Result<NodeUnitFiles>> NodeUnitsApi::files(const QString &unit) const
 QFuture<Result<UnitText>> NodeUnitsApi::save(const Save &what) const
 {
     return mapResult(
-        explained(call(
+        call(
             m_client, api::kNodeUnitSave, {what.unit, what.full, what.text, what.sum, what.reload},
-            options())),
+            options()),
         &api::SavedFile::file);
 }
 

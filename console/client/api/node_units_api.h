@@ -29,7 +29,7 @@ struct UnitActed {
 };
 
 /// One node's own units, through whichever node the client is connected to. Errors: those of the
-/// engine, code::nodeUnreachable, code::unsupported when the node's agent is too old.
+/// engine, code::nodeUnreachable.
 class NodeUnitsApi {
 public:
     /// `nodeId` empty: the node that is connected to.

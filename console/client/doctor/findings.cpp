@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/doctor/findings.h"
 
-#include "shared/net/rpc/unknown_method.h"
-
 namespace qd::doctor {
 namespace {
 
@@ -18,10 +16,6 @@ constexpr qint64 kMaxSyncMs = 1'000;
 /// Why a call did not succeed.
 Finding notRun(Check check, const QString &node, const Error &error)
 {
-    if (rpc::isUnknownMethod(error))
-        return {
-            check, Status::Unknown, node, "Not checked: the agent is too old",
-            "Upgrade the agent, and the one that qdctl is connected to."};
     if (error.code == code::denied && error.detail.contains("needed")) // not a certificate's fault
         return {
             check, Status::Unknown, node, "Not checked: this needs the operator role",

@@ -32,7 +32,7 @@ struct ClockOffset {
 /// What is known of one node.
 struct Examination {
     Node node;
-    Result<ClockOffset> clock = {}; ///< an error: the agent did not respond, or is too old
+    Result<ClockOffset> clock = {}; ///< an error: the agent did not respond
     Result<api::NodeInspection> inspection = {};
     Result<QList<Probe>> probes = {};
 

@@ -10,7 +10,7 @@ namespace qd::session {
 
 using AddressBook = QList<api::NodeAddresses>;
 
-/// Empty if the agent is too old to know outside addresses, and in the demo.
+/// Empty in the demo, and in a capture.
 Task<AddressBook> readAddressBook(Client &client);
 
 /// The host at which a person reaches one of the nodes that have these cluster addresses. It is the

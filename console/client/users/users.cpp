@@ -46,8 +46,7 @@ Result<void> checkConfined(const Request &request)
     return checkScope(request.role, request.namespaces);
 }
 
-/// The controllers of an older voter would create pods without Pod Security. Returns their hosts.
-Task<QJsonArray> requireCurrentVoters(session::Client &client)
+Task<QJsonArray> readVoterHosts(session::Client &client)
 {
     QJsonArray hosts;
     QD_CO_TRY_ASSIGN(book, co_await session::readAddressBook(client));
@@ -55,11 +54,6 @@ Task<QJsonArray> requireCurrentVoters(session::Client &client)
     for (const Node &node : nodes->items) {
         if (node.worker || node.role == Node::Role::Proxy)
             continue;
-        auto call = fromFuture(session::call(client, api::kAccessTokens, {}, {.node = node.id}));
-        const auto reply = co_await call;
-        if (!reply && reply.error().code != code::denied)
-            co_return fail(reply.error().during(node.name + " must be running and up to date"));
-        QD_CO_TRY(reply);
         QD_CO_TRY_ASSIGN(address, parseHostPort(node.address, rpc::kControlPort));
         hosts.append(session::reachableHost(*book, {address->host}));
     }
@@ -112,7 +106,7 @@ Task<Invitation> inviteConfined(session::Client &client, Request request, QStrin
     request.ttl = request.ttl == 0 ? 90 * kDaySeconds : request.ttl;
     request.namespaces.removeDuplicates();
     QD_CO_TRY(checkConfined(request));
-    QD_CO_TRY_ASSIGN(hosts, co_await requireCurrentVoters(client));
+    QD_CO_TRY_ASSIGN(hosts, co_await readVoterHosts(client));
     QD_CO_TRY_ASSIGN(endpoint, co_await fromFuture(session::call(client, api::kKubeEndpoint)));
     QD_CO_TRY_ASSIGN(ca, co_await fromFuture(session::call(client, api::kAccessRotation)));
     const Kube server(kubeclient::sessionTransport(client));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/updates/cloud_config_draft.h"
 
-#include "console/client/session/user_data.h"
+#include "console/client/session/calls.h"
 #include "console/models/common/value_text.h"
 #include "shared/async/while_alive.h"
 #include "shared/os/home_directory.h"
@@ -158,20 +158,6 @@ void CloudConfigDraft::saveToNode(const QString &id, const QString &name, bool a
     if (m_client == nullptr)
         return;
     const api::CloudConfigChange change{id, m_text, apply};
-    if (!session::looksLikeIgnition(m_text))
-        return send(change, name);
-    session::checkAppliesIgnition(*m_client, {id, m_text})
-        .then(whileAlive(this, [this, change, name, client = m_client](const Result<void> &known) {
-            if (known && client == m_client)
-                return send(change, name);
-            Q_EMIT failed(
-                tr("Cannot set the user data of %1").arg(name),
-                known ? tr("Not connected") : known.error().text());
-        }));
-}
-
-void CloudConfigDraft::send(const api::CloudConfigChange &change, const QString &name)
-{
     session::call(*m_client, api::kCloudConfigSet, change, {kCloudConfigApplyDeadlineMs, {}})
         .then(whileAlive(
             this, [this, name, apply = change.apply,

@@ -54,7 +54,6 @@ private:
     void scheduleCheck();
     void check();
     Result<void> load(const QByteArray &bytes, const QString &origin);
-    void send(const api::CloudConfigChange &change, const QString &name);
     void reportOutcome(const api::CloudConfigOutcome &outcome, const QString &name, bool apply);
     void markSaved(const QString &text, const QString &origin);
 

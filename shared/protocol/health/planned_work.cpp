@@ -81,8 +81,6 @@ QString obstacleTo(const PlannedWork &next, const QList<PlannedWork> &running, c
 
 QString obstacleOf(const Error &error)
 {
-    if (error.code == code::unsupported)
-        return {};
     return "Waiting for the list of running operations: " + error.text();
 }
 

@@ -20,8 +20,7 @@ bool waitsFor(PlannedWork::Kind second, PlannedWork::Kind first);
 /// for work that has passed its deadline.
 QString
 obstacleTo(const PlannedWork &next, const QList<PlannedWork> &running, const QDateTime &now);
-/// The same if the running operations cannot be listed: unknown is not idle. Empty for an agent
-/// that is too old to list them.
+/// The same if the running operations cannot be listed: unknown is not idle.
 QString obstacleOf(const Error &error);
 
 /// "reboot of node-2"

@@ -63,9 +63,7 @@ Task<> purgeNothing()
 
 encryption::EncryptedStore::Setup encryptionSetup(const Machine &machine)
 {
-    return {
-        pathsOn(machine).state, quint64(machine.index + 1), [] { return QStringList(); },
-        purgeNothing};
+    return {pathsOn(machine).state, quint64(machine.index + 1), purgeNothing};
 }
 
 control::FeatureContext baseContext(Agent &agent, const Machine &machine)

@@ -133,7 +133,7 @@ private Q_SLOTS:
         QCOMPARE(keptAfterPass(), names);
         QVERIFY(submit(one, kHello, textOf("resubmitted")).has_value()); // `state` lags behind
         QCOMPARE(keptAfterPass(), names.first(5));
-        // An older agent has relied on the deleted file.
+        // A fleetd has relied on the deleted file.
         state.apply(Keys().jobObject("late.service"), encodeJob("late.service", hashOf("unused")));
         QCOMPARE(keptAfterPass(), names);
     }

@@ -77,13 +77,4 @@ Result<QByteArrayList> rootsIn(const Record &record, const Keyring &keys)
     return roots;
 }
 
-Result<void> checkJoiningVoter(const Result<store::Event> &read, qint64 storeFormat)
-{
-    if (storeFormat >= kEncryptedFormat || recordIn(read).value_or(Record()).keyId.isEmpty())
-        return {};
-    return fail(
-        code::unsupported, "This cluster encrypts its secrets, which the joining agent does not "
-                           "support. Upgrade that agent and join again.");
-}
-
 } // namespace qd::encryption

@@ -11,8 +11,8 @@ inline constexpr QLatin1String kAgentSecrets("/_qd/_secrets");
 /// Exists if encryption is on. Its own value is not encrypted.
 inline constexpr QLatin1String kRecordKey("/_qd/_secrets/encryption");
 inline constexpr qsizetype kMaxRecordBytes = 256 * 1024;
-/// The `storeFormat` that a joining agent declares if it can decrypt secrets. Commands and
-/// snapshots keep their own version, store::kStoreFormat.
+/// The `storeFormat` without which a leader of 0.5 refuses a joining agent. Commands and snapshots
+/// keep their own version, store::kStoreFormat.
 inline constexpr int kEncryptedFormat = 3;
 
 /// Whether the value at this canonical path is encrypted.
@@ -38,8 +38,5 @@ Result<Record> recordIn(const Result<store::Event> &read);
 /// A record with a new key, derived from `rootKey`, which must be in the keyring.
 Result<Record> recordWithNewKey(const Keyring &keys, const QByteArray &rootKey, qint64 nowSeconds);
 Result<QByteArrayList> rootsIn(const Record &record, const Keyring &keys);
-
-/// Refuses a joining voter that could not read the secrets. `read` is that of kRecordKey.
-Result<void> checkJoiningVoter(const Result<store::Event> &read, qint64 storeFormat);
 
 } // namespace qd::encryption

@@ -76,8 +76,9 @@ void revokeAccess(Invocation &run)
             run.out().note(QStringLiteral("Nothing was changed. Add --yes to revoke it."));
         if (!done.unenforcedOn.isEmpty())
             run.out().error(
-                QStringLiteral("Warning: these members may run an older version, which accepts "
-                               "revoked certificates: %1. Upgrade them.")
+                QStringLiteral(
+                    "Warning: these members have not recorded their keys, and may accept "
+                    "revoked certificates: %1. Start or remove them.")
                     .arg(visible(done.unenforcedOn.join(QStringLiteral(", ")))));
         run.finish();
     };

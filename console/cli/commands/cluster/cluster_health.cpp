@@ -111,11 +111,7 @@ private:
 
     static health::Problems problemsWithoutReport(const Error &error)
     {
-        const QString cause =
-            error.code == code::notFound
-                ? QStringLiteral("The agent is too old to check the network and the workloads")
-                : error.text();
-        return {health::failedCheck(QStringLiteral("health"), cause)};
+        return {health::failedCheck(QStringLiteral("health"), error.text())};
     }
 
     /// Such a worker is listed as Ready until its presence expires.
@@ -132,7 +128,7 @@ private:
 
     bool passes() const { return m_ailments.isEmpty() && (!m_isStrict || m_problems.isEmpty()); }
 
-    /// An older agent reports no incidents, and a long report only the first.
+    /// A long report has only the first incidents.
     health::Incidents incidents() const
     {
         health::Problems others = m_problems;

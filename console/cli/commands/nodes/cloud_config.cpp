@@ -2,7 +2,7 @@
 #include "shared/protocol/api/methods/cloud_config.h"
 
 #include "console/cli/core/update_output.h"
-#include "console/client/session/user_data.h"
+#include "console/client/session/calls.h"
 #include "shared/formats/butane/local_files.h"
 #include "shared/os/text_file.h"
 
@@ -105,11 +105,7 @@ void setUserData(Invocation &run)
     api::CloudConfigChange change{
         run.values().text("NODE"), *text, run.values().has("apply"),
         run.values().has("skip-missing-units")};
-    if (!session::looksLikeIgnition(*text))
-        return sendUserData(run, change);
-    run.then(session::checkAppliesIgnition(run.client(), {change.node, *text}), [&run, change] {
-        sendUserData(run, change);
-    });
+    sendUserData(run, change);
 }
 
 void printUserData(Invocation &run, const api::StoredCloudConfig &stored)

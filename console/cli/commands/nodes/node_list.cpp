@@ -116,7 +116,7 @@ void noteWork(Invocation &run, const QList<Node> &nodes)
 void list(Invocation &run)
 {
     run.then(run.api().nodes(), [&run](const session::Listing<Node> &nodes) {
-        // Older agents and captures lack the method. The versions are then shown as unknown.
+        // Captures lack the method. The versions are then shown as unknown.
         run.settle(run.call(api::kNodeVersions), [&run, nodes](const auto &all) {
             VersionsByNode versions;
             for (const api::NodeVersions &each : all ? all->items : QList<api::NodeVersions>())

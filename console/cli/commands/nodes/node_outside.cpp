@@ -15,7 +15,7 @@ Task<session::AddressBook> readNamedAddresses(Invocation &run)
     auto book = co_await session::readAddressBook(run.client());
     QD_CO_TRY(book);
     if (book->isEmpty())
-        co_return fail(code::unsupported, "The agent is too old for outside addresses; upgrade it");
+        co_return fail(code::unsupported, "This cluster lists no addresses");
     std::ranges::sort(*book, {}, &api::NodeAddresses::name);
     if (!run.values().has("NODE"))
         co_return book;

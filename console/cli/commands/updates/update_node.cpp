@@ -164,7 +164,7 @@ Applet rebootApplet()
         withNode(
             run, run.values().text("NODE"), [&run, reboot, isDry](const Node &node, const auto &) {
                 withSiteWarnings(
-                    run, node, isDry ? session::Departure::Plan : session::Departure::Whole,
+                    run, node, session::Departure::Whole,
                     [&run, reboot, isDry](const QStringList &sites) {
                         if (!run.json())
                             printWarnings(run.out(), sites);

@@ -19,7 +19,7 @@ struct Member {
     std::optional<QStringList> peerUrls;
     std::optional<QStringList> clientUrls;
     std::optional<bool> announced;  ///< an operator added it before it started
-    std::optional<int> storeFormat; ///< the newest format version that it reads; default: 1
+    std::optional<int> storeFormat; ///< the newest format that it reads; only 0.5 checks it
     QD_FIELDS(
         raftId, machineId, name, address, etcdAddress, peerPort, etcdPort, controlPort, peerUrls,
         clientUrls, announced, storeFormat)

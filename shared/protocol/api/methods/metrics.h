@@ -34,9 +34,9 @@ struct UsageHistory {
     qint64 cpuCapacityMillicores = -1;
     qint64 memoryCapacityBytes = -1;
     qint64 diskCapacityBytes = -1;
-    int nodes = 1;           ///< that were asked
-    QStringList warnings;    ///< one for each node that is missing from a sum, with the cause
-    int rangeSeconds = 3600; ///< an older agent returns an hour, whatever was requested
+    int nodes = 1;        ///< that were asked
+    QStringList warnings; ///< one for each node that is missing from a sum, with the cause
+    int rangeSeconds = 3600;
     QD_FIELDS(
         end, stepSeconds, series, sharedHost, cpuCapacityMillicores, memoryCapacityBytes,
         diskCapacityBytes, nodes, warnings, rangeSeconds)

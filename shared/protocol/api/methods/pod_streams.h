@@ -36,7 +36,7 @@ struct ResourceUsage {
     qint64 cpuNanocores = 0;
     qint64 memoryBytes = 0;
     qint64 windowMs = 0;
-    /// The totals since the container's start, and its processes; zero from an older node.
+    /// The totals since the container's start, and its processes.
     qint64 cpuUs = 0;
     qint64 receivedBytes = 0;
     qint64 sentBytes = 0;

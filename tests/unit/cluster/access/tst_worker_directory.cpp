@@ -82,20 +82,6 @@ private Q_SLOTS:
             QCOMPARE(fixture.directory.members().last().worker, learner);
         }
     }
-
-    void aReleasedAgentCannotJoinBesideWorkers()
-    {
-        DirectoryFixture fixture;
-        fixture.save("a", "web", "10.0.0.2");
-        QTRY_COMPARE(fixture.outcomes, QStringList{"saved"});
-        QString refusal;
-        fixture.directory.admit(
-            {.nodeId = "v2", .name = "old", .address = "10.0.0.9", .storeFormat = 1},
-            [&](const Result<Admitted> &admitted) {
-                refusal = admitted ? "" : admitted.error().code;
-            });
-        QCOMPARE(refusal, code::unsupported);
-    }
 };
 
 QD_TEST_MAIN(TestWorkerDirectory)

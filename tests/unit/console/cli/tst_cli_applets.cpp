@@ -651,7 +651,7 @@ private Q_SLOTS:
             QByteArray("qdctl: The cluster is not healthy: only 1 of 2 nodes are present.\n"));
     }
 
-    void anOlderAgentIsUnknownAndFailsOnlyStrictHealth()
+    void aMissingReportIsUnknownAndFailsOnlyStrictHealth()
     {
         const Node n1 = node("n1", Node::State::Ready, Node::Role::Leader);
         m_client->answers.insert(s("store.get"), entryAnswer(entry("/", "", true)));
@@ -662,7 +662,7 @@ private Q_SLOTS:
             Q_EMIT m_client->live.value(s("raft"))->reset({codec::toCbor(member(n1, 5))});
             QCOMPARE(shell.await(), isStrict ? 1 : 0);
             QVERIFY(shell.out.startsWith("unknown: 1 nodes ready, leader n1\n"));
-            QVERIFY(shell.out.contains("Cause: The agent is too old"));
+            QVERIFY(shell.out.contains("Cause: "));
         }
     }
 

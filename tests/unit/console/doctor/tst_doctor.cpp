@@ -118,7 +118,7 @@ QString firstFinding(const Report &report, Check check)
     return finding.node + ": " + finding.message;
 }
 
-const Error kOldAgent{code::notFound, "There is no method \"doctor.clock\".", {}, {}};
+const Error kRefusal{code::limit, "Too many calls", {}, {}};
 
 } // namespace
 
@@ -168,12 +168,12 @@ private Q_SLOTS:
         const QString others = " ports=unknown clocks=unknown disks=unknown pod-network=unknown "
                                "mtu=unknown services=unknown dns=unknown";
         ModelCluster cluster(4);
-        cluster.agents["n4"].error = kOldAgent;
-        cluster.health = fail(kOldAgent);
-        const Report old = cluster.examine();
-        QCOMPARE(notPassed(old), "agents=unknown" + others + " health=unknown");
-        QCOMPARE(firstFinding(old, Check::Dns), "n4: Not checked: the agent is too old");
-        QVERIFY(old.status() == Status::Unknown);
+        cluster.agents["n4"].error = kRefusal;
+        cluster.health = fail(kRefusal);
+        const Report refused = cluster.examine();
+        QCOMPARE(notPassed(refused), "agents=unknown" + others + " health=unknown");
+        QCOMPARE(firstFinding(refused, Check::Dns), "n4: Not checked: Too many calls");
+        QVERIFY(refused.status() == Status::Unknown);
 
         cluster.agents["n4"].error = Error{code::nodeUnreachable, "Cannot reach n4", {}, {}};
         cluster.health = api::HealthReport();

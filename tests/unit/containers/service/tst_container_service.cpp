@@ -240,14 +240,11 @@ private Q_SLOTS:
         WAIT_UNTIL(weak.expired());
     }
 
-    void silentOldAndDisabledNodesBecomeWarnings()
+    void silentAndDisabledNodesBecomeWarnings()
     {
         Agents agents;
         agents.b.runtime.add("web");
         agents.add("c", "Containers are off.");
-        const rpc::Methods none;
-        const auto old = agents.cluster.serve(none, "d");
-        agents.members.list.append({"d", "node-d", "127.0.0.1", old->port()});
         QVERIFY(agents.call(api::kContainerAct, {"stop", "web"}));
         QCOMPARE(
             agents.call(api::kContainerRun, {"busybox", "node-c"}).error().text(),
@@ -257,10 +254,9 @@ private Q_SLOTS:
         agents.members.list.append({"e", "node-e", "127.0.0.1", silent.serverPort()});
         const auto listing = agents.call(api::kContainerList).value();
         QCOMPARE(summaryOf(listing.items), "web@node-b");
-        QCOMPARE(listing.warnings.size(), 3);
+        QCOMPARE(listing.warnings.size(), 2);
         QCOMPARE(listing.warnings[0], "node-c: Containers are off.");
-        QVERIFY(listing.warnings[1].contains("too old"));
-        QVERIFY(listing.warnings[2].contains("node-e"));
+        QVERIFY(listing.warnings[1].contains("node-e"));
     }
 
     void aListingBeyondOneFrameIsTruncatedWithAWarning()

@@ -339,7 +339,6 @@ private Q_SLOTS:
     void anUnansweredRequestForTheRunningWorkIsAnObstacle()
     {
         QVERIFY(obstacleOf({code::deadline, "Timed out"}).endsWith(u"Timed out"));
-        QCOMPARE(obstacleOf({code::unsupported, "its agent is too old"}), "");
     }
 
     void theOnlyPublicNodeCarriesEverySite()

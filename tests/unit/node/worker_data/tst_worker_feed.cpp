@@ -107,7 +107,7 @@ struct Listener : QObject {
     std::unique_ptr<workers::Channel> channel;
     std::map<Type, QByteArrayList> payloads;
 
-    Listener(FedWorker &first, int version)
+    explicit Listener(FedWorker &first)
     {
         const QString id = QString::number(first.members.all.size()).repeated(32);
         first.members.all.append({.nodeId = id, .name = id, .worker = true});
@@ -121,7 +121,8 @@ struct Listener : QObject {
             return {};
         };
         channel = std::make_unique<workers::Channel>(
-            connection->open(api::kWorkerFeed.name, api::toMap(api::FeedRequest{version}), 0, {}),
+            connection->open(
+                api::kWorkerFeed.name, api::toMap(api::FeedRequest{workers::kFeedVersion}), 0, {}),
             workers::Channel::Callbacks{collect, [](const Error &) {}});
     }
 };
@@ -209,14 +210,13 @@ private Q_SLOTS:
         }
     }
 
-    void eachWorkerGetsTheFormOfItsVersion()
+    void aChangeOfALargeValueIsSentAsADelta()
     {
         FedWorker worker;
         QTRY_VERIFY_WITH_TIMEOUT(worker.remote.isConnected(), kPatienceMs);
         const QSignalSpy lost(&worker.remote, &workers::RemoteStore::disconnected);
-        std::array<Listener, 3> byVersion{{{worker, 1}, {worker, 2}, {worker, 3}}};
-        for (Listener &each : byVersion)
-            QTRY_VERIFY_WITH_TIMEOUT(each.payloads.contains(Type::Snapshot), kPatienceMs);
+        Listener second(worker);
+        QTRY_VERIFY_WITH_TIMEOUT(second.payloads.contains(Type::Snapshot), kPatienceMs);
         SeededRandom random(3);
         QByteArray value;
         while (value.size() < 25'000)
@@ -227,15 +227,13 @@ private Q_SLOTS:
             if (i % 7 == 0)
                 QCOMPARE(worker.read("/skydns/key").value().node.value, value);
         }
-        QTRY_COMPARE_WITH_TIMEOUT(byVersion[0].payloads[Type::Put].size(), 30, kPatienceMs);
-        QTRY_COMPARE_WITH_TIMEOUT(byVersion[1].payloads[Type::Compressed].size(), 30, kPatienceMs);
-        QTRY_COMPARE_WITH_TIMEOUT(byVersion[2].payloads[Type::Delta].size(), 29, kPatienceMs);
-        QVERIFY(byVersion[2].payloads[Type::Delta].join().size() < 29 * 300);
+        QTRY_COMPARE_WITH_TIMEOUT(second.payloads[Type::Delta].size(), 29, kPatienceMs);
+        QVERIFY(second.payloads[Type::Delta].join().size() < 29 * 300);
         QVERIFY(lost.isEmpty());
     }
 
     /// The fixture has one frame on each line, as a voter of that release sent them for /skydns.
-    void readsVersion2AndRefusesADeltaOfAnotherValue()
+    void readsRecordedFramesAndRefusesADeltaOfAnotherValue()
     {
         QFile fixture(
             qEnvironmentVariable("QD_SOURCE_DIR") + "/tests/compatibility/feed-d7ef3b7e.hex");

@@ -74,9 +74,8 @@ struct NewCluster {
     QTemporaryDir state;
     QTemporaryDir log;
     SystemClock clock;
-    QStringList outdated;
     test::SingleStore raw{log.path()};
-    EncryptedStore secrets{{state.path(), 1, [this] { return outdated; }, {}}, raw.store(), clock};
+    EncryptedStore secrets{{state.path(), 1, {}}, raw.store(), clock};
 };
 
 struct ValueCollector : store::NodeVisitor {
@@ -185,20 +184,10 @@ private Q_SLOTS:
         }
     }
 
-    void anOlderVoterKeepsANewClusterUnencrypted()
-    {
-        NewCluster cluster;
-        cluster.outdated << "old";
-        QVERIFY(writeTo(cluster.secrets, putRequest(kPath, "hunter2")));
-        QCOMPARE(cluster.stored(), "hunter2");
-        QVERIFY(checkJoiningVoter(cluster.secrets.getLocal({kRecordKey}), store::kStoreFormat));
-    }
-
     void theKeyDirectoryOutlivesTheCa()
     {
         NewCluster cluster;
         QVERIFY(writeTo(cluster.secrets, putRequest(kPath, "hunter2")));
-        QVERIFY(!checkJoiningVoter(cluster.secrets.getLocal({kRecordKey}), store::kStoreFormat));
         QVERIFY(cluster.secrets.useCa(*security::makeKey()));
         const Keyring loaded = KeyDirectory(cluster.state.path()).load();
         QCOMPARE(loaded.open(kPath, cluster.stored()).value_or(""), "hunter2");
@@ -227,7 +216,7 @@ private Q_SLOTS:
         constexpr int kWrites = 200'000;
         const QTemporaryDir state;
         const SystemClock clock;
-        EncryptedStore secrets({state.path(), 1, {}, {}}, counter, clock);
+        EncryptedStore secrets({state.path(), 1, {}}, counter, clock);
         const auto request = putRequest("/registry/pods/default/web-5d9c7b", "value");
         const std::clock_t start = std::clock();
         for (int i = 0; i < kWrites; ++i)
