@@ -155,7 +155,7 @@ Task<api::CaRotation> Service::rotate(rpc::Caller caller)
         co_return fail(
             code::conflict,
             QStringLiteral("Cannot replace the CA: these members have not recorded their keys: %1. "
-                           "Upgrade and start them, or remove them.")
+                           "Start or remove them.")
                 .arg(names.join(QStringLiteral(", "))));
     // The admin who replaces the CA keeps access.
     if (const auto console = consoleOf(caller)) {

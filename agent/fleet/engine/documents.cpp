@@ -195,25 +195,13 @@ std::optional<ReasonDocument> readReason(const QByteArray &json)
     return ReasonDocument{field(*object, "MachineID"), field(*object, "Sentence")};
 }
 
-/// Older agents consider a node cordoned until its task is cancelled. A finished drain is therefore
-/// stored as cancelled after an uncordon, with its real stage in "endedAs".
 QByteArray encode(const FleetTask &task)
 {
-    QJsonObject object = codec::toJson(task);
-    if (task.uncordoned) {
-        FleetTask cancelled;
-        cancelled.stage = FleetTask::Stage::Cancelled;
-        const QLatin1String stage("stage");
-        const QJsonValue endedAs = object.value(stage);
-        object.insert(QLatin1String("endedAs"), endedAs);
-        object.insert(stage, codec::toJson(cancelled).value(stage));
-    }
-    // Older agents would update every unit. They ignore a task whose kind they do not know.
-    if (task.isInCanaryPhase())
-        object.insert(QLatin1String("kind"), kCanaryKind);
-    return compactJson(object);
+    return compactJson(codec::toJson(task));
 }
 
+/// Up to 0.5, a drain that was uncordoned was stored as cancelled, with its stage in "endedAs", and
+/// a rollout had a kind of its own during its canary phase.
 std::optional<FleetTask> readTask(const QByteArray &json)
 {
     auto object = parsed(json);

@@ -117,10 +117,6 @@ Task<QStringList> listJoinPeers(node::Config config)
     QStringList peers;
     const QCborMap query = api::toMap(api::NodeAddressQuery{.votersOnly = true});
     const auto answer = co_await node::callOwnAgent(config, api::kNodeAddresses.name, query);
-    if (!answer && answer.error().code == code::notFound) { // not restarted since an upgrade
-        QD_CO_TRY_ASSIGN(identity, node::loadIdentity(config.paths));
-        co_return peers << controlAddressOf(identity->self.address, identity->self.controlPort);
-    }
     QD_CO_TRY(answer);
     QD_CO_TRY_ASSIGN(voters, api::fromCbor<api::Items<api::NodeAddresses>>(*answer));
     for (const api::NodeAddresses &voter : voters->items) {

@@ -189,9 +189,7 @@ void Service::sumOverNodes(
     const auto collect = [=, nodes = members.size()](
                              const control::Member &member,
                              const Result<api::UsageHistory> &history) {
-        if (history && history->rangeSeconds != query.rangeSeconds)
-            replies->second.append(member.name + ": its agent is older, and keeps only an hour");
-        else if (history)
+        if (history)
             replies->first.append(*history);
         else
             replies->second.append(member.name + ": " + history.error().text());

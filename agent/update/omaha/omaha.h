@@ -23,7 +23,7 @@ inline constexpr int kResultSuccessReboot = 2; ///< part of every check
 inline constexpr int kResultDeferred = 9;      ///< the client declines what it was offered
 /// update_engine's code for a rollback: the staged version did not boot or become healthy.
 inline constexpr qint64 kErrorRolledBack = 44;
-/// What earlier agents send instead, and the only code for a rollback that they understand.
+/// What a worker of 0.5 sends instead.
 inline constexpr qint64 kLegacyErrorRolledBack = 54;
 
 struct Event {

@@ -165,10 +165,6 @@ Task<omaha::Response> Service::exchange(omaha::Request request)
 {
     if (!m_isWorker)
         return exchangeFor(m_nodes.self(), m_nodes.selfName(), std::move(request));
-    for (omaha::Event &event : request.events) { // the voter may be older
-        if (event.errorCode == omaha::kErrorRolledBack)
-            event.errorCode = omaha::kLegacyErrorRolledBack;
-    }
     return exchangeWithVoter({omaha::encode(request)});
 }
 

@@ -66,23 +66,11 @@ void QuorumWatch::subscribe()
     connect(m_quorum.get(), &Subscription::reset, this, take);
     connect(m_quorum.get(), &Subscription::changed, this, take);
     connect(m_quorum.get(), &Subscription::failed, this, [this](const Error &error) {
-        if (error.code == code::notFound)
-            subscribeToRaft();
-        else if (error.code == code::deadline) // queued: it replaces the sender
+        if (error.code == code::deadline) // queued: it replaces the sender
             QMetaObject::invokeMethod(this, &QuorumWatch::subscribe, Qt::QueuedConnection);
         else
             takeStatus({});
     });
-}
-
-void QuorumWatch::subscribeToRaft()
-{
-    m_raft = session::subscribe(m_client, api::kRaft);
-    connect(m_raft.get(), &Subscription::reset, this, [this](const QList<QCborMap> &rows) {
-        takeRaft(rows, m_members.keys());
-    });
-    connect(m_raft.get(), &Subscription::changed, this, &QuorumWatch::takeRaft);
-    connect(m_raft.get(), &Subscription::failed, this, [this] { takeStatus({}); });
 }
 
 /// After a reconnect the state stays stale until the new node has reported.
@@ -97,37 +85,11 @@ void QuorumWatch::takeState(Client::State state)
         return;
     }
     m_quorum.reset();
-    m_raft.reset();
-    m_members.clear();
-    m_tracker = {};
     if (m_staleness.cause != Staleness::Cause::Disconnected)
         m_currentAtMs = m_clock.monotonicMs() - m_staleness.seconds * 1'000;
     m_tick.start();
     tick();
     setKnown();
-}
-
-void QuorumWatch::takeRaft(const QList<QCborMap> &rows, const QStringList &removed)
-{
-    for (const QString &id : removed)
-        m_members.remove(id);
-    for (const QCborMap &row : rows) {
-        if (const auto member = codec::fromCbor<RaftStatus>(row))
-            m_members.insert(member->nodeId, *member);
-    }
-    const QCborMap welcome = m_client.welcome();
-    const QString selfId =
-        welcome.value(QLatin1String("node")).toMap().value(QLatin1String("id")).toString();
-    const auto self = m_members.constFind(selfId);
-    if (self == m_members.cend()) {
-        takeStatus({});
-        return;
-    }
-    const bool leaderless = self->leader.isEmpty();
-    const QuorumStatus status = m_tracker.update(m_members.values(), selfId, m_clock.monotonicMs());
-    takeStatus(status);
-    if (leaderless || !status.silentNodes.isEmpty())
-        m_tick.start(); // grace periods and ages advance even if no row changes
 }
 
 void QuorumWatch::takeStatus(const QuorumStatus &status)
@@ -140,10 +102,6 @@ void QuorumWatch::takeStatus(const QuorumStatus &status)
 
 void QuorumWatch::tick()
 {
-    if (!m_members.isEmpty()) {
-        takeRaft({}, {});
-        return;
-    }
     const qint64 seconds = (m_clock.monotonicMs() - m_currentAtMs) / 1'000;
     publish({Staleness::Cause::Disconnected, seconds, m_staleness.status});
 }

@@ -4,9 +4,7 @@
 #include "console/client/api/staleness.h"
 #include "console/client/session/client.h"
 #include "shared/base/system_clock.h"
-#include "shared/protocol/model/quorum_tracker.h"
 
-#include <QMap>
 #include <QTimer>
 #include <functional>
 #include <memory>
@@ -14,7 +12,6 @@
 namespace qd::session {
 
 /// Keeps a client's Staleness up to date from the collection `quorum` and the connection's state.
-/// With an agent that lacks the collection, it derives the same from the collection `raft`.
 class QuorumWatch : public QObject {
     Q_OBJECT
 public:
@@ -35,9 +32,7 @@ Q_SIGNALS:
 private:
     QuorumWatch(Client &client, const Clock &clock);
     void subscribe();
-    void subscribeToRaft();
     void takeState(Client::State state);
-    void takeRaft(const QList<QCborMap> &rows, const QStringList &removed);
     void takeStatus(const QuorumStatus &status);
     void tick();
     void publish(const Staleness &staleness);
@@ -46,14 +41,11 @@ private:
     Client &m_client;
     const Clock &m_clock;
     std::unique_ptr<Subscription> m_quorum;
-    std::unique_ptr<Subscription> m_raft; ///< only with an agent that lacks `quorum`
-    QMap<QString, RaftStatus> m_members;
-    QuorumTracker m_tracker;
     Staleness m_staleness;
     bool m_connected;
     bool m_known = false;
     qint64 m_currentAtMs = 0; ///< while disconnected: when the state was last current
-    QTimer m_tick;            ///< runs while disconnected, or while `raft` shows a problem
+    QTimer m_tick;            ///< runs while disconnected
 };
 
 /// The staleness of what `client` reads. Everything is current if the client has no watch.

@@ -72,7 +72,7 @@ public:
     QStringList problems;              ///< their IDs; the first is closest to the cause
     QList<qd::IncidentChoice> choices; ///< the safest first
     QStringList phrases;               ///< the templates of its texts, for translation
-    QString state = {};                ///< as in ObjectState; empty from an older agent
+    QString state = {};                ///< as in ObjectState
     QDateTime until = {};              ///< valid only for planned work, whose deadline it is
     QStringList sites = {};            ///< the hosts and published ports that visitors have lost
 

@@ -180,16 +180,16 @@ private Q_SLOTS:
         }
     }
 
-    void olderAgentsReadAnUncordonedDrainAsCancelled()
+    void anUncordonedDrainIsReadInBothStoredForms()
     {
         FleetTask drain;
         drain.kind = FleetTask::Kind::Drain;
         drain.stage = FleetTask::Stage::Done;
         drain.uncordoned = true;
         QCOMPARE(readTask(encode(drain)), drain);
-        const QJsonObject stored = QJsonDocument::fromJson(encode(drain)).object();
-        QCOMPARE(
-            stored.value(QLatin1String("stage")).toString().toLower(), QStringLiteral("cancelled"));
+        const auto stored = readTask(
+            R"({"id":"a","kind":"Drain","stage":"Cancelled","endedAs":"Done","uncordoned":true})");
+        QVERIFY(stored && stored->stage == FleetTask::Stage::Done && !stored->cordonsNode());
     }
 };
 

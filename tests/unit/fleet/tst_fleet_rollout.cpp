@@ -74,21 +74,14 @@ private Q_SLOTS:
         QVERIFY(task.awaitsPromotion);
     }
 
-    void storedTasksAreSafeForBothVersions()
+    void tasksOfEarlierReleasesAreRead()
     {
         const auto old =
             readTask(R"({"id":"web@.service","kind":"Rollout","stage":"Running","pause":3})");
         QVERIFY(old && old->pause == 3 && !old->isInCanaryPhase());
-        FleetTask task = *old;
-        const auto olderAgentReadsIt = [&task] {
-            return codec::fromJson<FleetTask>(QJsonDocument::fromJson(encode(task)).object())
-                .has_value();
-        };
-        task.canary = 1;
-        QVERIFY(!olderAgentReadsIt());
-        QCOMPARE(readTask(encode(task)).value(), task);
-        task.promoted = true;
-        QVERIFY(olderAgentReadsIt());
+        const auto canary = readTask(R"({"id":"web@.service","kind":"CanaryRollout","canary":1})");
+        QVERIFY(canary && canary->kind == FleetTask::Kind::Rollout && canary->isInCanaryPhase());
+        QCOMPARE(readTask(encode(*canary)), canary);
     }
 
     void instancesGetTheirTemplatesTextStepByStep()

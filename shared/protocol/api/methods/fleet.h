@@ -69,7 +69,6 @@ inline constexpr Method<Drain, FleetTask> kNodeDrain{
     "node.drain", Access::Operator, "Cordon a node and move its units."};
 inline constexpr Method<Rollout, FleetTask> kUnitRollout{
     "unit.rollout", Access::Operator, "Roll out a template or global unit."};
-/// Older agents ignore `canary` in unit.rollout and update every unit. They reject this method.
 inline constexpr Method<Rollout, FleetTask> kUnitCanary{
     "unit.canary", Access::Operator, "Start a rollout that waits after its canaries."};
 inline constexpr Method<Name, FleetTask> kUnitPromote{

@@ -97,21 +97,6 @@ private Q_SLOTS:
         QCOMPARE(fieldOf(shell, 1, "staleSeconds"), QJsonValue(4));
     }
 
-    void anOlderAgentIsJudgedByItsRaftRows()
-    {
-        const auto client = std::make_shared<WatchedClient>();
-        Shell shell(client);
-        shell.start(words("node list --json"));
-        Q_EMIT client->live.value(s("quorum"))->failed({code::notFound, s("unknown"), {}, nullptr});
-        RaftStatus crashed = member("n2", Node::Role::Leader, 5);
-        crashed.reachable = false;
-        Q_EMIT client->live.value(s("raft"))->reset(
-            {codec::toCbor(member("n1", Node::Role::Candidate, 5)), codec::toCbor(crashed)});
-        QCOMPARE(shell.await(), 0);
-        QVERIFY(shell.err.startsWith("qdctl: No quorum: n1 reaches 1 of 2 voters."));
-        QCOMPARE(fieldOf(shell, 0, "staleReason"), QJsonValue(s("no quorum")));
-    }
-
     void raftStatusHasOneLeaderThatNoFollowerIsAheadOf()
     {
         RaftStatus crashed = member("n1", Node::Role::Leader, 30);
