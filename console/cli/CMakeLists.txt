@@ -7,5 +7,5 @@ add_custom_command(OUTPUT ${command_list} DEPENDS ${commands} list_commands.cmak
 qd_library(qd_cli SOURCES ${command_list}
     LINKS qd_adoption qd_app_methods qd_base qd_options qd_model qd_codec qd_session qd_console_api qd_scripting qd_journal_format qd_logs qd_fleetctl qd_http Qt6::Core Qt6::Network
             qd_unitfile qd_kube_client qd_compose qd_app_transfers qd_app_sources qd_app_orders qd_capture qd_doctor qd_trace_format qd_rolling_update
-            qd_butane qd_container_files qd_provision qd_users qd_line_editor)
+            qd_butane qd_container_files qd_provision qd_upgrade_check qd_users qd_line_editor)
 qd_program(qdctl COMPONENT cli SOURCES main.cpp LINKS qd_cli)

@@ -21,7 +21,7 @@ RequestDialog {
         [qsTr("Diagnose"), "node.silent overlay.unreachable overlay.link service.rules dns.down "
          + "overlay.mtu check.node check.failed controller.failing work.overdue", "doctor"],
         [qsTr("Open network"), "overlay.down overlay.warning overlay.firewall overlay.unencrypted "
-         + "mesh.node mesh.link", "overlayNode"],
+         + "overlay.public mesh.node mesh.link", "overlayNode"],
         [qsTr("Open settings"), "site.checkpoint", "autonomy"],
         [qsTr("Open settings"), "encryption.key encryption.pending", "encryption"],
         [qsTr("Open settings"), "address.down address.pending", "address"],
@@ -39,6 +39,7 @@ RequestDialog {
         [qsTr("Open settings"), "alert.delivery", "alertReceiver"],
         [qsTr("Review task"), "rollout.halted rollout.timedOut rollout.blocked rollout.rolledBack "
          + "rollout.canary", "task"],
+        [qsTr("Accept"), "upgrade.undecided", fixes.acceptEffect],
         [qsTr("Review update"), "update.halted", "updateGroup"],
         [qsTr("Review update"), "update.failed update.rolledBack reboot.blocked reboot.due "
          + "node.version", "nodeUpdate"],
@@ -60,6 +61,13 @@ RequestDialog {
         description: qsTr("The node accepts new workloads again.")
         doneText: qsTr("The node is schedulable")
         initial: row => ({"nodeId": row.key})
+    }
+    readonly property RequestAction acceptEffect: RequestAction {
+        text: qsTr("Accept the effect")
+        method: "store.set"
+        description: qsTr("It applies once every node is upgraded and nothing else needs a decision.")
+        doneText: qsTr("The effect is accepted")
+        initial: row => ({"key": "/_qd/upgrade/accepted/" + row.key})
     }
     readonly property RequestAction enableNetwork: RequestAction {
         text: qsTr("Enable network")

@@ -71,7 +71,7 @@ Result<QString> prepareAppArmor(const Launch &launch)
 {
     QString name = launch.appArmorProfile;
     if (name.isEmpty())
-        name = launch.strict && !launch.privileged ? kDefaultAppArmor : kNoAppArmor;
+        name = launch.privileged ? kNoAppArmor : kDefaultAppArmor;
     if (name == kNoAppArmor || !hasAppArmor())
         return QString();
     // Each agent replaces the profile once, because an earlier release may have loaded it.

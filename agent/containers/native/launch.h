@@ -67,13 +67,11 @@ struct Launch {
     int cpuWeight = 0;   ///< of the unit, as CPUWeight=; 0: the default
     QStringList sysctls; ///< NAME=VALUE
     Hardware hardware;
-    bool strict = false; ///< created under the cluster's default container-confinement
-    /// Empty: kDefaultAppArmor if it is strict and not privileged. Ignored without AppArmor.
+    /// Empty: kDefaultAppArmor unless it is privileged. Ignored without AppArmor.
     QString appArmorProfile = {};
     QD_FIELDS(
         process, mounts, limits, readOnlyRoot, restartPolicy, stopSignal, slice, privileged,
-        unconfined, input, inputOnce, terminal, cpuWeight, sysctls, hardware, strict,
-        appArmorProfile)
+        unconfined, input, inputOnce, terminal, cpuWeight, sysctls, hardware, appArmorProfile)
 };
 
 /// The network namespace and host name that containers join.

@@ -13,7 +13,6 @@ struct Layout {
 
     QString containers() const { return stateDirectory + "/native/containers"; }
     QString sandboxes() const { return stateDirectory + "/native/sandboxes"; }
-    QString strictMarker() const { return stateDirectory + "/container-confinement"; }
     QString data(const QString &id) const { return containers() + u'/' + id; }
     QString volume(const QString &name) const { return stateDirectory + "/native/volumes/" + name; }
     QString ownVolume(const QString &id, qsizetype mount) const

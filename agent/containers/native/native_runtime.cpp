@@ -36,9 +36,8 @@ images::PullPolicy pullPolicy(const QString &text)
     return text == u"never" ? images::PullPolicy::Never : images::PullPolicy::Missing;
 }
 
-Result<Record> planRecord(
-    const api::ContainerRun &request, const images::UnpackedImage &image, const Clock &clock,
-    bool isStrict)
+Result<Record>
+planRecord(const api::ContainerRun &request, const images::UnpackedImage &image, const Clock &clock)
 {
     Record record;
     record.id = randomHex(kIdBytes);
@@ -51,7 +50,6 @@ Result<Record> planRecord(
     QD_TRY_ASSIGN(launch, planLaunch(request, image.config, sandbox->hostname));
     record.sandbox = *sandbox;
     record.launch = *launch;
-    record.launch.strict = isStrict;
     return record;
 }
 
@@ -95,7 +93,6 @@ NativeRuntime::NativeRuntime(const control::FeatureContext &context, images::Nat
         {},
         QThreadPool()});
     m_services->trash = m_trash.get();
-    m_isStrict = QFileInfo::exists(layout.strictMarker());
     m_services->workers.setMaxThreadCount(kMaxWorkers);
     m_logThread.setObjectName(QStringLiteral("container-logs"));
     if (QFileInfo::exists(layout.containers()))
@@ -176,7 +173,7 @@ Task<containers::Started> NativeRuntime::run(api::ContainerRun request)
     if (!m_services)
         co_return fail(code::unsupported, m_unavailable);
     QD_CO_TRY_ASSIGN(image, co_await m_images.prepare(request.image, pullPolicy(request.pull)));
-    QD_CO_TRY_ASSIGN(record, planRecord(request, *image, m_services->clock, m_isStrict));
+    QD_CO_TRY_ASSIGN(record, planRecord(request, *image, m_services->clock));
     for (const auto &[id, other] : m_instances) {
         if (!other->record().pod && other->record().name == record->name)
             co_return fail(
@@ -193,18 +190,8 @@ Task<containers::Started> NativeRuntime::run(api::ContainerRun request)
     co_return std::move(started);
 }
 
-void NativeRuntime::setStrict(bool isStrict)
-{
-    if (!m_services || std::exchange(m_isStrict, isStrict) == isStrict)
-        return;
-    const QString marker = m_services->layout.strictMarker();
-    if (const auto saved = isStrict ? appendToFile(marker, {}) : removeFile(marker); !saved)
-        m_services->report({}, saved.error());
-}
-
 Task<> NativeRuntime::runInPod(Record record)
 {
-    record.launch.strict = m_isStrict;
     const InstancePointer instance = add(record);
     if (record.pod)
         Q_EMIT podChanged(record.pod->uid);

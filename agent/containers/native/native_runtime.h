@@ -50,9 +50,6 @@ public:
     {
         return m_podContainers.values(uid);
     }
-    /// Launch::strict of new containers. It is stored, for those that start without a quorum.
-    void setStrict(bool isStrict);
-    bool isStrict() const { return m_isStrict; }
     /// Ends once the process runs or has exited. `record.pod` must be set.
     Task<> runInPod(Record record);
     Result<std::unique_ptr<containers::Attachment>>
@@ -79,7 +76,6 @@ private:
     images::NativeImages &m_images;
     const QString m_journalDirectory;
     const QString m_unavailable;
-    bool m_isStrict = false;
     std::unique_ptr<trash::NodeTrash> m_trash;
     std::unique_ptr<Services> m_services;
     std::map<QString, InstancePointer> m_instances;               ///< by ID

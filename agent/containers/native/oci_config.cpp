@@ -215,47 +215,11 @@ QJsonArray allowedSystemCalls(const QStringList &capabilities)
                {"names", QJsonArray{"clone3"}}, {"action", "SCMP_ACT_ERRNO"}, {"errnoRet", ENOSYS}};
 }
 
-/// A deny list of the system calls that reach beyond a container without needing a capability.
-/// The same capabilities open a call as in Docker's default profile.
-QJsonArray deniedSystemCalls(const QStringList &capabilities)
-{
-    const auto deny = [](const QString &names, int error) {
-        return QJsonObject{
-            {"names", QJsonArray::fromStringList(names.split(u' '))},
-            {"action", "SCMP_ACT_ERRNO"},
-            {"errnoRet", error}};
-    };
-    const bool isAdmin = capabilities.contains(u"CAP_SYS_ADMIN");
-    QString denied = QStringLiteral("add_key keyctl request_key uselib userfaultfd");
-    if (!capabilities.contains(u"CAP_DAC_READ_SEARCH"))
-        denied += " open_by_handle_at";
-    if (!isAdmin && !capabilities.contains(u"CAP_BPF"))
-        denied += " bpf";
-    if (!isAdmin && !capabilities.contains(u"CAP_PERFMON"))
-        denied += " perf_event_open";
-    if (!isAdmin && !capabilities.contains(u"CAP_SYSLOG"))
-        denied += " syslog";
-    QJsonArray rules{deny(denied, EPERM), deny("io_uring_setup", ENOSYS)};
-    if (!isAdmin) {
-        QJsonObject newUserNamespace = deny("clone", EPERM);
-        const QJsonObject hasFlag{
-            {"index", 0},
-            {"value", CLONE_NEWUSER},
-            {"valueTwo", CLONE_NEWUSER},
-            {"op", "SCMP_CMP_MASKED_EQ"}};
-        newUserNamespace.insert(u"args", QJsonArray{hasFlag});
-        // A filter cannot read the flags of clone3. Programs fall back on ENOSYS.
-        rules << deny("setns unshare", EPERM) << deny("clone3", ENOSYS) << newUserNamespace;
-    }
-    return rules;
-}
-
 QJsonObject ociSeccomp(const Launch &launch)
 {
     const QStringList &granted = launch.process.capabilities;
     QJsonObject seccomp{
-        {"defaultAction", launch.strict ? "SCMP_ACT_ERRNO" : "SCMP_ACT_ALLOW"},
-        {"syscalls", launch.strict ? allowedSystemCalls(granted) : deniedSystemCalls(granted)}};
+        {"defaultAction", "SCMP_ACT_ERRNO"}, {"syscalls", allowedSystemCalls(granted)}};
     // Without an entry, a program of the 32-bit architecture would be killed.
     if (QSysInfo::buildCpuArchitecture() == u"x86_64")
         seccomp.insert(u"architectures", wordArray("SCMP_ARCH_X86_64 SCMP_ARCH_X86"));
@@ -314,12 +278,9 @@ QJsonObject ociConfig(
     QJsonArray masked =
         wordArray("/proc/acpi /proc/asound /proc/kcore /proc/keys /proc/latency_stats "
                   "/proc/sched_debug /proc/scsi /proc/timer_list /proc/timer_stats "
-                  "/sys/devices/virtual/powercap /sys/firmware");
-    if (launch.strict) {
-        masked << "/proc/interrupts";
-        for (int cpu = 0; cpu < node.cpuCount; ++cpu)
-            masked << QStringLiteral("/sys/devices/system/cpu/cpu%1/thermal_throttle").arg(cpu);
-    }
+                  "/sys/devices/virtual/powercap /sys/firmware /proc/interrupts");
+    for (int cpu = 0; cpu < node.cpuCount; ++cpu)
+        masked << QStringLiteral("/sys/devices/system/cpu/cpu%1/thermal_throttle").arg(cpu);
     QJsonObject platform{
         {"namespaces", ociNamespaces(sandbox)},
         {"cgroupsPath", cgroup}, // relative: below the unit's cgroup

@@ -44,8 +44,7 @@ bool allowsProbeRunner(const Record &record, const Credentials &user)
 {
     const Launch &launch = record.launch;
     const QStringList &capabilities = launch.process.capabilities;
-    // An upgrade adds no process to a container until the cluster has adopted the new defaults.
-    if (!record.pod || !launch.strict)
+    if (!record.pod)
         return false;
     // It must end with the container's first process.
     if (record.pod->access.usesHostPids || !record.pod->access.pidNamespacePath.isEmpty())

@@ -146,10 +146,6 @@ void checkVolume(const Field &volume, PodNames &names)
     const Field sizeLimit = volume["emptyDir.sizeLimit"];
     if (milliOf(sizeLimit.value()) < 0)
         sizeLimit.invalid("must not be negative");
-    else if (sizeLimit.isPresent() && volume["emptyDir.medium"].text() != "Memory")
-        sizeLimit.warn( // the registry drops it if they are on
-            "ignored: disk limits are off; run qdctl cluster defaults adopt "
-            "ephemeral-storage-limits");
 }
 
 void checkContainerPorts(const Field &ports, PodNames &names)

@@ -2,19 +2,14 @@
 #pragma once
 
 #include "agent/kube/core/settings.h"
-#include "agent/kube/core/state.h"
+#include "agent/kube/core/system_namespace.h"
 
 /// Which LoadBalancer Services get a floating address instead of the nodes' addresses.
 namespace qd::kube {
 
-inline Key poolModeKey()
-{
-    return {Kind::Namespace, {}, QStringLiteral("kube-system")};
-}
-
 inline QString poolModeOf(const State &state)
 {
-    const ObjectPtr holder = state.find(poolModeKey());
+    const ObjectPtr holder = state.find(systemNamespaceKey());
     return holder ? annotationOf(holder->json, kPoolModeAnnotation) : QString();
 }
 

@@ -2,7 +2,7 @@
 #include "agent/kube/docker_view/grants.h"
 
 #include "agent/cluster/control/peers.h"
-#include "agent/kube/core/cluster_switches.h"
+#include "agent/kube/core/system_namespace.h"
 #include "agent/kube/docker_view/engine/traefik.h"
 #include "agent/kube/kinds/ingress.h"
 #include "shared/base/invalid.h"
@@ -122,7 +122,7 @@ changeGrant(Context context, control::NodeLookup nodes, api::DockerViewChange re
 {
     QD_CO_TRY(co_await context.cache.sync());
     const State &state = context.state();
-    const ObjectPtr system = state.find(switchesKey());
+    const ObjectPtr system = state.find(systemNamespaceKey());
     const Grants before = system ? grantsOf(system->json) : Grants();
     QD_CO_TRY_ASSIGN(applicant, findApplicant(state, before, request.application));
     const QString key = applicant->key;
@@ -153,7 +153,7 @@ changeGrant(Context context, control::NodeLookup nodes, api::DockerViewChange re
         storeGrants(object, after);
         return {};
     };
-    QD_CO_TRY(co_await context.api.mutate(switchesKey(), QString(), store));
+    QD_CO_TRY(co_await context.api.mutate(systemNamespaceKey(), QString(), store));
     co_return reply;
 }
 

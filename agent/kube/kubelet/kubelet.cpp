@@ -2,9 +2,9 @@
 #include "agent/kube/kubelet/kubelet.h"
 
 #include "agent/containers/native/log_reader.h"
-#include "agent/kube/core/cluster_switches.h"
 #include "agent/kube/core/settings.h"
 #include "agent/kube/core/static_pod.h"
+#include "agent/kube/core/system_namespace.h"
 #include "agent/kube/kinds/storage.h"
 #include "agent/kube/kubelet/device_manager.h"
 #include "agent/kube/kubelet/engine/storage_limits.h"
@@ -63,7 +63,6 @@ private:
     void accept(const Object &pod);
     void add(const QJsonObject &pod);
     void followInputs(const QString &uid, const QJsonObject &pod);
-    void followConfinement();
     void monitorPressure();
     void monitorStorage();
     void manageDevices(const Settings &settings);
@@ -109,7 +108,6 @@ Kubelet::Kubelet(
           agent.workloads.stateDirectory + "/kube/log-cursor"}
 {
     m_node.workers = &m_workers;
-    followConfinement();
     connect(&m_node.context.cache, &Cache::changed, this, &Kubelet::handle);
     connect(
         &m_node.runtime, &nativeruntime::NativeRuntime::podChanged, this,
@@ -216,10 +214,8 @@ void Kubelet::handle(const Change &change)
             if (worker->key().ns == key.ns)
                 worker->noteServiceChange();
         }
-    } else if (key == switchesKey()) {
-        followConfinement();
+    } else if (key == systemNamespaceKey()) {
         monitorStorage();
-        noteFreeResources();
     } else {
         const auto [first, last] = m_readers.equal_range(key);
         for (auto reader = first; reader != last; ++reader) {
@@ -280,16 +276,6 @@ Task<qint64> Kubelet::whilePaused(QList<Key> claims, qint64 limitMs, PodPauses::
     for (const auto &[uid, worker] : m_workers)
         pods.append(worker->machine().pod());
     co_return co_await m_node.pauses->run(pods, claims, limitMs, work);
-}
-
-/// Only a current cache turns it off: an old part of the log may predate the adoption.
-void Kubelet::followConfinement()
-{
-    const bool isOn = isSwitchedOn(m_node.context.state(), "container-confinement");
-    if (isOn || m_node.isSynced)
-        m_node.runtime.setStrict(isOn);
-    else if (m_node.runtime.isStrict() && m_node.context.state().find(switchesKey()))
-        requestSync();
 }
 
 void Kubelet::accept(const Object &pod)
@@ -427,7 +413,6 @@ Task<> Kubelet::synchronize()
 void Kubelet::reconcile()
 {
     const bool isFirst = !std::exchange(m_node.isSynced, true);
-    followConfinement();
     std::set<QString> bound;
     for (const ObjectPtr &pod : m_node.context.state().podsOnNode(m_node.context.nodeName)) {
         bound.insert(pod->uid);

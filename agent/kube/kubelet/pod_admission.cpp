@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The part of PodWorker that checks whether the node can give a pod what it asks for.
-#include "agent/kube/core/cluster_switches.h"
 #include "agent/kube/kubelet/device_manager.h"
 #include "agent/kube/kubelet/engine/node_admission.h"
-#include "agent/kube/kubelet/engine/storage_limits.h"
 #include "agent/kube/kubelet/pod_worker.h"
 #include "shared/os/files.h"
 
@@ -14,7 +12,7 @@ Result<void> PodWorker::admit()
 {
     QD_TRY(checkRuntimeHandler(m_machine.pod()));
     const State &state = m_node.context.state();
-    m_isAdmitted = m_isAdmitted || !m_node.isSynced || !isSwitchedOn(state, "node-admission");
+    m_isAdmitted = m_isAdmitted || !m_node.isSynced;
     if (m_isAdmitted)
         return {};
     const ObjectPtr stored = state.find({Kind::Node, {}, m_node.context.nodeName});
@@ -57,12 +55,6 @@ Result<void> PodWorker::checkConfinement(const QJsonObject &container) const
         return fail(
             code::unsupported, "this node enforces SELinux, but containers get no SELinux label; "
                                "remove seLinuxOptions to run without one");
-    if (hasStorageLimits(m_machine.pod()) && m_node.isSynced &&
-        !isSwitchedOn(m_node.context.state(), "ephemeral-storage-limits"))
-        record(
-            {true, "LimitNotEnforced",
-             "Disk limits are off in this cluster; to enforce them, run: qdctl cluster defaults "
-             "adopt ephemeral-storage-limits"});
     return {};
 }
 

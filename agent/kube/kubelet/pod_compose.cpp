@@ -211,7 +211,7 @@ Result<void> PodWorker::applyComposeOptions(ContainerPlan &plan) const
 void PodWorker::applyComposeAppArmor(nativeruntime::Launch &launch) const
 {
     const QString name = stringAt(composepod::optionsOf(m_machine.pod()), "appArmor");
-    if (name.isEmpty() || !launch.appArmorProfile.isEmpty() || !m_node.runtime.isStrict())
+    if (name.isEmpty() || !launch.appArmorProfile.isEmpty())
         return;
     // Until the namespace is known, the decision for an earlier run holds.
     const auto hasIt = [&name](auto *run) { return run->record().launch.appArmorProfile == name; };

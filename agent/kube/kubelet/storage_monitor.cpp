@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kubelet/storage_monitor.h"
 
-#include "agent/kube/core/cluster_switches.h"
+#include "agent/kube/core/system_namespace.h"
 #include "agent/kube/kubelet/engine/storage_limits.h"
 #include "shared/base/log.h"
 #include "shared/os/process.h"
@@ -66,9 +66,10 @@ Task<> enforceStorageLimits(const NodeServices *node)
             if (!machine.isEnding() && hasStorageLimits(machine.pod()))
                 pods.append(machine.pod());
         }
-        if (pods.isEmpty() || !isSwitchedOn(node->context.state(), "ephemeral-storage-limits"))
+        if (pods.isEmpty() ||
+            upgradeHistoryOf(node->context.state()).awaits(upgrade::Rule::DiskLimits))
             co_return {};
-        if (!node->isSynced) // the cache may show an old value of the switch
+        if (!node->isSynced) // the cache may lack the upgrade's state
             continue;
         const qint64 beganMs = node->context.clock.monotonicMs();
         for (const QJsonObject &pod : std::as_const(pods)) {

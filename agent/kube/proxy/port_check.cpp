@@ -6,6 +6,7 @@
 #include "agent/kube/core/published_ports.h"
 #include "shared/async/run_all.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/published_ports.h"
 #include "shared/formats/kube/status.h"
 #include "shared/protocol/api/methods/ports.h"
 
@@ -13,7 +14,6 @@ namespace qd::kube::proxy {
 namespace {
 
 constexpr int kPortCheckDeadlineMs = 3000;
-constexpr char kAddressListPath[] = "spec.loadBalancerSourceRanges";
 
 QSet<QString> requestedPorts(const State &state, const QJsonObject &service)
 {
@@ -21,7 +21,7 @@ QSet<QString> requestedPorts(const State &state, const QJsonObject &service)
     const bool isBalancer = type == u"LoadBalancer" &&
                             annotationOf(service, kBalancerAnnotation) == u"nodes" &&
                             !wantsPoolAddress(poolModeOf(state), service);
-    if (!isBalancer && !(type == u"NodePort" && hasDockerPorts(state, service)))
+    if (!isBalancer && !(type == u"NodePort" && hasDockerPorts(service)))
         return {};
     QSet<QString> ports;
     for (const QJsonObject &port : objectsAt(service, "spec.ports")) {
@@ -54,42 +54,15 @@ QSet<QString> nodesWithOwnListeners(
     return names;
 }
 
-/// An agent of 0.3 or earlier would admit anyone. It lacks this method.
-Task<> checkAddressListSupport(control::NodeLookup nodes, Key key, bool mayHaveOldNodes)
-{
-    auto all = control::callEach(
-        nodes, control::peersOf(nodes), api::kNodePortsInUse, {}, kPortCheckDeadlineMs);
-    QD_CO_TRY_ASSIGN(results, co_await all);
-    for (const auto &[node, reply] : *results) {
-        const bool isOld = !reply && reply.error().code == code::unsupported;
-        if (reply || (!isOld && !mayHaveOldNodes))
-            continue;
-        const QString why =
-            nodes.nameOf(node) +
-            (isOld ? " would admit any address; upgrade it first"
-                   : " does not respond, and may run a release that admits any address");
-        co_return fail(invalidError(key, {{"FieldValueForbidden", kAddressListPath, why}}));
-    }
-    co_return {};
-}
-
 } // namespace
 
 Task<> checkNewPorts(control::NodeLookup nodes, const Cache &cache, Key key, QJsonObject service)
 {
-    if (const ObjectPtr stored = cache.state().find(key);
-        !stringsAt(service, kAddressListPath).isEmpty() &&
-        (!stored || stringsAt(stored->json, kAddressListPath).isEmpty())) {
-        auto checking =
-            checkAddressListSupport(nodes, key, !isSwitchedOn(cache.state(), "published-ports"));
-        QD_CO_TRY(co_await checking);
-    }
     const State &state = cache.state();
     QSet<QString> ports = requestedPorts(state, service);
     if (const ObjectPtr current = state.find(key))
         ports -= requestedPorts(state, current->json);
-    if (ports.isEmpty() || !isSwitchedOn(state, "published-ports") ||
-        annotationOf(service, api::kPortCheckAnnotation) == u"off")
+    if (ports.isEmpty() || annotationOf(service, api::kPortCheckAnnotation) == u"off")
         co_return {};
     const QSet<QString> exempt = nodesWithOwnListeners(state, key, service, ports);
     QStringList names;

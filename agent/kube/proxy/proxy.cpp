@@ -3,6 +3,7 @@
 
 #include "agent/cluster/control/event_sink.h"
 #include "agent/kube/core/published_ports.h"
+#include "agent/kube/core/system_namespace.h"
 #include "agent/kube/proxy/conntrack.h"
 #include "agent/kube/proxy/engine/table.h"
 #include "agent/kube/proxy/localhost_ports.h"
@@ -65,7 +66,7 @@ public:
     {
         m_conntrackWorker.setMaxThreadCount(1);
         connect(&view, &NodeView::changed, this, [this](const Change &change) {
-            if (change.object().key == switchesKey() ||
+            if (change.object().key == systemNamespaceKey() ||
                 publishesNoPorts(change.before) != publishesNoPorts(change.after))
                 updateAll();
             if (m_tracker.note(change) || (!m_hasStarted && change.kind() == Kind::Namespace))

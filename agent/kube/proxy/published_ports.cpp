@@ -83,7 +83,6 @@ void PublishedPorts::claim(Service &service)
 void PublishedPorts::check()
 {
     const auto rivals = readRivals();
-    const bool servesIpv6 = isSwitchedOn(m_view.state(), "published-ports");
     std::map<NodePort, Ipv6Relay::Port> relayed;
     QStringList problems;
     QByteArray ceded;
@@ -104,7 +103,7 @@ void PublishedPorts::check()
             } else if (rivals && rivals->contains(name)) {
                 problems << "A user's program listens in vain on port " + name + " of " + owner;
             }
-            if (port.claim.isServed && servesIpv6)
+            if (port.claim.isServed)
                 relayed[key] = port.relayed;
         }
     }

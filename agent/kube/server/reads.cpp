@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/kube/core/cluster_switches.h"
 #include "agent/kube/registry/conversion.h"
 #include "agent/kube/server/engine/options.h"
 #include "agent/kube/server/engine/view.h"
@@ -14,8 +13,6 @@ namespace {
 
 quint64 oldestListable(const Cache &cache)
 {
-    if (!isSwitchedOn(cache.state(), "list-expiry"))
-        return cache.historyStart();
     const qint64 nowMs = QDeadlineTimer::current().deadline();
     return std::max(cache.historyStart(), oldestUnexpiredRevision(cache.history(), nowMs));
 }

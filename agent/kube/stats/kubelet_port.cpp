@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/stats/kubelet_port.h"
 
-#include "agent/kube/core/cluster_switches.h"
+#include "agent/kube/core/system_namespace.h"
 #include "shared/base/log.h"
 #include "shared/formats/kube/status.h"
 
@@ -26,7 +26,7 @@ KubeletPort::KubeletPort(const Context &context, NodePages &pages, Voter voter)
 {
     connect(&context.cache, &Cache::changed, this, [this](const Change &change) {
         if (const Key &key = change.object().key;
-            (key == m_node || key == switchesKey()) && !m_timer.isActive())
+            (key == m_node || key == systemNamespaceKey()) && !m_timer.isActive())
             m_timer.start(0);
     });
     m_timer.start(0);
@@ -36,12 +36,11 @@ void KubeletPort::update()
 {
     const ObjectPtr node = m_context.state().find(m_node);
     if (!node || stringAt(node->json, "status.nodeInfo.machineID") != m_context.machineId ||
-        m_opening.isRunning() || !m_context.state().find(switchesKey()))
+        m_opening.isRunning() || !m_context.state().find(systemNamespaceKey()))
         return;
-    // In an upgraded cluster, a workload may need the port, and after a reboot it would come
-    // second.
-    const quint16 wanted =
-        isSwitchedOn(m_context.state(), "standard-kubelet-port") ? kUsualPort : 0;
+    // Until the upgrade's check is clean, a workload may need the usual port.
+    const bool mayBeTaken = upgradeHistoryOf(m_context.state()).awaits(upgrade::Rule::KubeletPort);
+    const quint16 wanted = mayBeTaken ? 0 : kUsualPort;
     if (std::exchange(m_wantedPort, wanted) != wanted)
         m_http.reset();
     if (m_http && integerAt(node->json, kPortField) == m_http->tlsPort())

@@ -7,6 +7,11 @@
 
 namespace qd::network {
 
+/// Why the pod network is not encrypted: kChosenByAdmin, or what has kept the leader from
+/// switching.
+inline const QString kUnencryptedKey = QStringLiteral("/_qd/network/unencrypted");
+inline constexpr char kChosenByAdmin[] = "chosen";
+
 /// Moves a running network between vxlan and wireguard. Its only state is the stored configuration,
 /// so any voter can complete an interrupted switch, and of two concurrent ones only one continues.
 class BackendSwitch {

@@ -507,7 +507,7 @@ Task<> Overlay::checkSwitch(api::NetworkSwitchCheck check)
     if (m_setup.status.mesh)
         co_return fail(code::conflict, "The pods use the mesh, which always encrypts");
     if (check.tools)
-        QD_CO_TRY(co_await m_host.checkWireGuardTools());
+        QD_CO_TRY(co_await m_host.checkWireGuardTools(check.kernel));
     if (!m_applied || m_published.state != OverlayNode::State::Ready)
         co_return fail(code::conflict, "The overlay is not ready: " + m_published.message);
     if (check.config.isEmpty())

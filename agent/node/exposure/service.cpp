@@ -66,8 +66,7 @@ QList<Listener> serviceListeners(const operations::Context &context)
             if (isExcluded || ceded.contains(QString("%1/%2").arg(port.published).arg(protocol)))
                 continue;
             add(port.published, QHostAddress::AnyIPv4, Listener::Path::ToPod);
-            if (kube::isSwitchedOn(state, "published-ports"))
-                add(port.published, QHostAddress::AnyIPv6, Listener::Path::Input);
+            add(port.published, QHostAddress::AnyIPv6, Listener::Path::Input);
         }
     }
     return listeners;

@@ -4,7 +4,6 @@
 #include "agent/cluster/control/node_links.h"
 #include "agent/fleet/engine/documents.h"
 #include "agent/fleet/service.h"
-#include "agent/kube/core/cluster_switches.h"
 #include "agent/node/health/engine/advice.h"
 #include "agent/node/health/engine/application_rules.h"
 #include "agent/node/health/engine/lost_sites.h"
@@ -168,9 +167,7 @@ Task<> ClusterModel::evaluate()
                isOfWithdrawnRelease(problem, cluster, checked);
     });
     const GroupedProblems grouped = groupedByApplication(problems, objects);
-    if (kube::isSwitchedOn(objects, "application-problems"))
-        problems = grouped.problems;
-    problems = ranked(problems);
+    problems = ranked(grouped.problems);
 
     IncidentFacts links = incidentFacts(problems, records);
     links.evidence = evidenceFor(problems, grouped.workloads, objects, links.now);

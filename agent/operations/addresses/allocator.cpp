@@ -2,23 +2,20 @@
 #include "agent/operations/addresses/allocator.h"
 
 #include "agent/cluster/control/event_sink.h"
-#include "agent/cluster/control/node_links.h"
+#include "agent/cluster/control/interfaces.h"
 #include "agent/kube/nodes/mesh_members.h"
 #include "agent/network/overlay/engine/flannel_options.h"
 #include "agent/network/overlay/engine/network_config.h"
 #include "agent/operations/addresses/engine/allocation.h"
 #include "agent/operations/addresses/engine/pool_site.h"
 #include "agent/operations/addresses/engine/services.h"
-#include "shared/async/run_all.h"
 #include "shared/base/invalid.h"
-#include "shared/net/rpc/unknown_method.h"
 
 namespace qd::addresses {
 namespace {
 
 constexpr char kClaimDirectory[] = "/_qd/operations/shared/address-claims";
 constexpr char kGrantDirectory[] = "/_qd/operations/shared/address-grants";
-constexpr int kVoterCheckMs = 3'000;
 constexpr int kAllocationDelayMs = 20;
 
 Result<void> checkApart(const Pool &pool, const network::Subnet &subnet, const QString &name)
@@ -30,7 +27,7 @@ Result<void> checkApart(const Pool &pool, const network::Subnet &subnet, const Q
 
 bool needsMode(const kube::State &state, const QString &mode)
 {
-    return state.find(kube::poolModeKey()) && kube::poolModeOf(state) != mode;
+    return state.find(kube::systemNamespaceKey()) && kube::poolModeOf(state) != mode;
 }
 
 } // namespace
@@ -77,13 +74,6 @@ Task<Table> Allocator::setPool(api::AddressPoolSet settings)
     QD_CO_TRY(pool);
     QD_CO_TRY(co_await checkRanges(*pool));
     followSite(*pool, kube::nodes::meshMembers(m_store));
-    std::vector<Task<>> checks;
-    for (const control::Member &member : m_context.agent.membership.members()) {
-        if (!member.worker && member.nodeId != m_context.agent.machineId)
-            checks.push_back(checkVoter(member.nodeId, member.name));
-    }
-    auto checking = runAllOrFail(std::move(checks));
-    QD_CO_TRY(co_await checking);
     const Decide change = [&pool](Table &table) { return addresses::setPool(table, *pool); };
     QD_CO_TRY_ASSIGN(table, co_await edit(change));
     QD_CO_TRY(co_await publishMode(table->mode())); // before the user's next Service
@@ -128,19 +118,6 @@ Task<> Allocator::checkRanges(Pool pool)
         QD_CO_TRY(require(!pool.contains(address), address + " is the address of a node"));
     QD_CO_TRY(checkOnMesh(pool, kube::nodes::meshMembers(m_store)));
     co_return checkApart(pool, m_context.kubernetes.state().serviceRange(), "Service");
-}
-
-/// An older voter casts no votes, and as the leader would give Services the nodes' addresses. One
-/// that is down does not prevent a change.
-Task<> Allocator::checkVoter(QString nodeId, QString name)
-{
-    auto call = fromCallback<QCborMap>([&](const auto &done) {
-        m_context.agent.links.call(nodeId, api::kAddressListPools.name, {}, kVoterCheckMs, done);
-    });
-    const auto reply = co_await call;
-    if (!reply && rpc::isUnknownMethod(reply.error()))
-        co_return fail(code::unsupported, "The agent on " + name + " is too old. Upgrade it");
-    co_return {};
 }
 
 QSet<QString> Allocator::nodeAddresses(const Table &table) const
@@ -224,7 +201,7 @@ Task<> Allocator::publishMode(QString mode)
     if (!needsMode(m_context.kubernetes.state(), mode))
         co_return {};
     auto writing = m_context.kubernetes.api.mutate(
-        kube::poolModeKey(), {}, [mode](QJsonObject &object) -> Result<void> {
+        kube::systemNamespaceKey(), {}, [mode](QJsonObject &object) -> Result<void> {
             const QJsonValue value =
                 mode.isEmpty() ? QJsonValue(QJsonValue::Undefined) : QJsonValue(mode);
             kube::setEntry(object, "metadata.annotations", kube::kPoolModeAnnotation, value);

@@ -3,7 +3,6 @@
 
 #include "agent/cluster/control/local_rows.h"
 #include "agent/cluster/control/node_links.h"
-#include "agent/kube/core/cluster_switches.h"
 #include "agent/operations/alerts/evaluator.h"
 #include "agent/operations/alerts/quorum_reporter.h"
 #include "shared/net/rpc/serve.h"
@@ -163,10 +162,6 @@ Task<> AlertService::followQuorum()
 
 Alerts AlertService::complete(Alerts alerts) const
 {
-    if (!alerts.isEmpty() && !kube::isSwitchedOn(m_kubernetes.state(), "incident-alerts")) {
-        for (Alert &alert : alerts)
-            alert.incident.clear();
-    }
     const qint64 nowMs = m_agent.clock.monotonicMs();
     for (auto report = m_records.reports.begin(); report != m_records.reports.end(); ++report) {
         for (Alert alert : report->alerts) {

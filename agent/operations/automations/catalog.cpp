@@ -118,7 +118,7 @@ Task<> Catalog::remove(QString name) const
     co_return co_await history.remove(name);
 }
 
-Task<Payload> Catalog::payload(QString name, QString revision) const
+Task<Payload> readPayload(store::StoreClient &store, QString name, QString revision)
 {
     const auto stored = co_await store::quorumGet(store, kPayloads + name + u'/' + revision);
     if (!stored)

@@ -15,6 +15,8 @@ struct Payload {
     QD_FIELDS(script, key, certificate)
 };
 
+Task<Payload> readPayload(store::StoreClient &store, QString name, QString revision);
+
 /// The keys of automations in the store, on a voter.
 struct Catalog {
     /// Sorted, and including those whose record cannot be read.
@@ -34,7 +36,6 @@ struct Catalog {
     /// Resolves the alerts that the script has reported.
     Task<> clearAlerts(const QString &name) const;
     Task<> remove(QString name) const;
-    Task<Payload> payload(QString name, QString revision) const;
 
     Task<> acquire(const QString &name, const QString &token) const;
     Task<> renew(const QString &name, const QString &token) const;

@@ -109,7 +109,8 @@ QStringList Launcher::voterAddresses() const
 Task<Job> Launcher::prepare(Record record)
 {
     const Definition &definition = record.definition;
-    QD_CO_TRY_ASSIGN(payload, co_await m_catalog.payload(definition.name, record.revision));
+    QD_CO_TRY_ASSIGN(
+        payload, co_await readPayload(m_catalog.store, definition.name, record.revision));
     if (!definition.secrets.isEmpty())
         QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
     QD_CO_TRY_ASSIGN(secrets, secretsOf(definition));

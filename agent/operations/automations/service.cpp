@@ -36,7 +36,7 @@ Task<Definition> storedDefinition(Catalog *catalog, rpc::Caller caller, QString 
     QD_CO_TRY(requireRole(caller, record->definition));
     if (applications::taskOf(record->definition)) // it may hold its author's token
         co_return fail(code::denied, name + " has no script; change it with qdctl app");
-    QD_CO_TRY_ASSIGN(payload, co_await catalog->payload(name, record->revision));
+    QD_CO_TRY_ASSIGN(payload, co_await readPayload(catalog->store, name, record->revision));
     Definition definition = record->definition;
     definition.script = payload->script;
     co_return definition;
@@ -286,7 +286,7 @@ Task<Payload> Service::payloadFor(Definition definition, QString oldRevision)
 {
     Result<Payload> payload;
     if (!oldRevision.isEmpty())
-        payload = co_await m_catalog.payload(definition.name, oldRevision);
+        payload = co_await readPayload(m_catalog.store, definition.name, oldRevision);
     QD_CO_TRY(payload);
     QD_CO_TRY_ASSIGN(key, payload->key.isEmpty() ? security::makeKey() : payload->key.toLatin1());
     auto certify = m_context.access->certify(identityOf(definition), *key, {});
@@ -444,7 +444,7 @@ Task<> Service::removeOrphan(QString name)
         co_return {};
     const QString key = name + u'.' + record->stateUid;
     if (!record->stateUid.isEmpty() && m_removed.indexOf(key) == 0) {
-        QD_CO_TRY_ASSIGN(payload, co_await m_catalog.payload(name, record->revision));
+        QD_CO_TRY_ASSIGN(payload, co_await readPayload(m_catalog.store, name, record->revision));
         RemovedTask removed{record->definition, record->creator, record->paused, record->stateUid};
         removed.definition.script = payload->script;
         QD_CO_TRY(co_await m_removed.put(key, removed));

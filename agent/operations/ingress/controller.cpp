@@ -4,7 +4,7 @@
 #include "agent/cluster/config/config.h"
 #include "agent/cluster/control/event_sink.h"
 #include "agent/fleet/service.h"
-#include "agent/kube/core/cluster_switches.h"
+#include "agent/kube/core/system_namespace.h"
 #include "agent/kube/docker_view/engine/traefik.h"
 #include "agent/kube/kinds/definition.h"
 #include "agent/kube/kinds/ingress.h"
@@ -91,7 +91,7 @@ bool changesTraefik(const kube::Change &change)
 QList<HealthProblem> traefiksProblems(const kube::State &state)
 {
     namespace view = kube::dockerview;
-    const kube::ObjectPtr system = state.find(kube::switchesKey());
+    const kube::ObjectPtr system = state.find(kube::systemNamespaceKey());
     const view::Grants grants = system ? view::grantsOf(system->json) : view::Grants();
     QList<HealthProblem> found;
     for (const view::LostHost &lost : view::lostHosts(state, grants)) {
@@ -316,6 +316,7 @@ Task<> Controller::reconcile(bool leads)
     plan.table.httpPort = settings->httpPort;
     plan.table.httpsPort = settings->httpsPort;
     plan.table.proxies = settings->proxies;
+    plan.table.ipv6 = settings->ipv6;
     plan.table.challengeHosts = m_certificates.challengeHosts();
     plan.table.thumbprint = m_certificates.thumbprint();
     if (leads)

@@ -3,13 +3,15 @@
 
 #include "agent/cluster/config/config.h"
 #include "agent/cluster/control/event_sink.h"
-#include "agent/kube/core/cluster_switches.h"
 #include "agent/kube/core/node_view.h"
 #include "agent/kube/core/service_ports.h"
+#include "agent/kube/core/system_namespace.h"
 #include "agent/operations/ingress/engine/traffic.h"
 #include "shared/base/build_version.h"
 #include "shared/base/invalid.h"
+#include "shared/formats/kube/published_ports.h"
 #include "shared/protocol/health/problems.h"
+#include "shared/protocol/upgrade/migration.h"
 
 #include <QFile>
 
@@ -47,13 +49,13 @@ NodeProxy::NodeProxy(const operations::Context &context)
     connect(&context.view, &kube::NodeView::changed, this, [this](const kube::Change &change) {
         if (!value("table").isEmpty() &&
             (change.kind() == kube::Kind::Service || change.kind() == kube::Kind::EndpointSlice ||
-             change.object().key == kube::switchesKey()))
+             change.object().key == kube::systemNamespaceKey()))
             invalidate();
     });
     if (context.config.isOnMesh)
         m_gateway.emplace(context, [this] { invalidate(); });
     rpc::serve(context.agent.methods, api::kNodeIngressCheck, [this](const auto &call) {
-        check(call->ports).spawn(this, call);
+        check(call->ports, call->ipv6).spawn(this, call);
     });
     rpc::serveTask(
         context.agent.methods, api::kNodeIngressTraffic, this, &NodeProxy::traffic, this);
@@ -66,17 +68,15 @@ Task<api::IngressTraffic> NodeProxy::traffic()
     co_return api::IngressTraffic{parseTraffic(*dump, desired->configuration)};
 }
 
-Task<api::IngressSupport> NodeProxy::check(QList<int> ports) const
+Task<api::IngressSupport> NodeProxy::check(QList<int> ports, std::optional<bool> ipv6) const
 {
     // Such a Service would have to yield its port.
-    if (kube::isSwitchedOn(m_context.view.state(), "published-ports")) {
-        QList<int> added = ports;
-        const QStringList held = m_info.value("description").split(u' ');
-        added.removeIf([&held](int port) { return held.contains(QString::number(port)); });
-        QD_CO_TRY(checkNoServiceHas(added));
-    }
+    QList<int> added = ports;
+    const QStringList held = m_info.value("description").split(u' ');
+    added.removeIf([&held](int port) { return held.contains(QString::number(port)); });
+    QD_CO_TRY(checkNoServiceHas(added, Rivals::All));
     if (!ports.isEmpty())
-        QD_CO_TRY(co_await m_haproxy.checkNode(ports, servesIpv6()));
+        QD_CO_TRY(co_await m_haproxy.checkNode(ports, servesIpv6(ipv6)));
     co_return api::IngressSupport{kSupportLevel};
 }
 
@@ -144,10 +144,10 @@ Task<> NodeProxy::watchServers()
     co_return {};
 }
 
-bool NodeProxy::servesIpv6() const
+bool NodeProxy::servesIpv6(std::optional<bool> setting) const
 {
     return m_haproxy.bindIp() == u"0.0.0.0" && QFile::exists("/proc/sys/net/ipv6") &&
-           kube::isSwitchedOn(m_context.view.state(), "published-ports");
+           wantsIpv6(setting, kube::upgradeHistoryOf(m_context.view.state()));
 }
 
 Result<NodeProxy::Desired> NodeProxy::readDesired()
@@ -164,7 +164,7 @@ Result<NodeProxy::Desired> NodeProxy::readDesired()
     m_remoteServers =
         remoteServersOf(*table, m_context.view.state(), m_context.kubernetes.nodeName);
     const NodeNetwork network{
-        servesIpv6(), m_lostServers, m_gateway ? m_gateway->detours() : Detours(),
+        servesIpv6(table->ipv6), m_lostServers, m_gateway ? m_gateway->detours() : Detours(),
         m_context.kubernetes.nodeName};
     QD_TRY_ASSIGN(
         configuration,
@@ -226,7 +226,7 @@ Task<> NodeProxy::apply()
 Task<> NodeProxy::reload(Desired desired)
 {
     const QList<int> ports{desired.table.httpPort, desired.table.httpsPort};
-    QD_CO_TRY(co_await m_haproxy.checkNode(ports, servesIpv6()));
+    QD_CO_TRY(co_await m_haproxy.checkNode(ports, servesIpv6(desired.table.ipv6)));
     QD_CO_TRY(co_await m_haproxy.validate(desired.configuration));
     m_savedText.clear();
     QD_CO_TRY(co_await m_haproxy.save(desired.configuration));
@@ -268,16 +268,19 @@ Result<void> NodeProxy::checkComplete(const Desired &desired) const
                 "HAProxy cannot load the certificate for " + host +
                 "; its key or signature may be too weak");
     }
-    const bool servicesYield = kube::isSwitchedOn(m_context.view.state(), "published-ports");
-    return servicesYield ? Result<void>() : checkNoServiceHas({table.httpPort, table.httpsPort});
+    return checkNoServiceHas({table.httpPort, table.httpsPort}, Rivals::Unyielding);
 }
 
-Result<void> NodeProxy::checkNoServiceHas(const QList<int> &ports) const
+Result<void> NodeProxy::checkNoServiceHas(const QList<int> &ports, Rivals rivals) const
 {
+    const upgrade::History history = kube::upgradeHistoryOf(m_context.view.state());
     QSet<QString> names;
     for (const int port : ports)
         names += QString::number(port) + "/TCP";
     for (const auto &[key, service] : m_context.view.state().all(kube::Kind::Service)) {
+        if (rivals == Rivals::Unyielding &&
+            kube::servesAllAddresses(upgrade::untilMigration(history, service->json)))
+            continue;
         for (const QJsonObject &entry :
              kube::objectsAt(service->json, "status.loadBalancer.ingress")) {
             if (kube::stringAt(entry, "ip") == m_context.kubernetes.nodeIp &&

@@ -15,7 +15,7 @@ class NodeProxy : public operations::Feature {
 public:
     explicit NodeProxy(const operations::Context &context);
 
-    Task<api::IngressSupport> check(QList<int> ports) const;
+    Task<api::IngressSupport> check(QList<int> ports, std::optional<bool> ipv6) const;
     Task<api::IngressTraffic> traffic();
     Task<control::Gathered<IngressNode>> gather() { return m_rows.gather(); }
 
@@ -37,8 +37,10 @@ private:
     void decide(operations::Step &step);
     Task<> serve();
     Task<> watchServers();
-    bool servesIpv6() const;
-    Result<void> checkNoServiceHas(const QList<int> &ports) const;
+    bool servesIpv6(std::optional<bool> setting) const;
+    /// A Service that is served at all addresses yields its port to the ingress.
+    enum class Rivals { All, Unyielding };
+    Result<void> checkNoServiceHas(const QList<int> &ports, Rivals rivals) const;
     Task<> remove();
     Result<Desired> readDesired();
     Task<> apply();

@@ -3,6 +3,7 @@
 
 #include "agent/cluster/control/event_sink.h"
 #include "agent/cluster/control/peers.h"
+#include "agent/kube/core/system_namespace.h"
 #include "agent/operations/ingress/class_check.h"
 #include "agent/operations/ingress/controller.h"
 #include "agent/operations/ingress/engine/traffic.h"
@@ -35,6 +36,10 @@ public:
 
 private:
     Result<Settings> merged(Settings settings, const api::IngressEnable &request) const;
+    bool hasIpv6(const Settings &settings) const
+    {
+        return wantsIpv6(settings.ipv6, kube::upgradeHistoryOf(m_context.kubernetes.state()));
+    }
     Task<> checkNodes(Settings settings);
     Task<api::IngressStatus> enable(api::IngressEnable request);
     Task<> disable();
@@ -85,6 +90,7 @@ Task<> VoterService::forward(api::IngressForward request)
 
 Result<Settings> VoterService::merged(Settings settings, const api::IngressEnable &request) const
 {
+    settings.ipv6 = request.ipv6.value_or(!settings.enabled || hasIpv6(settings));
     settings.enabled = true;
     settings.address = request.address.value_or(settings.address);
     settings.httpPort = request.httpPort.value_or(settings.httpPort);
@@ -114,33 +120,18 @@ Result<Settings> VoterService::merged(Settings settings, const api::IngressEnabl
 /// An unreachable node does not prevent a change; the status reports it.
 Task<> VoterService::checkNodes(Settings settings)
 {
-    const api::IngressPorts ports{{settings.httpPort, settings.httpsPort}};
+    const api::IngressPorts ports{{settings.httpPort, settings.httpsPort}, settings.ipv6};
     const QStringList serving = m_controller.describe(settings).nodes;
     QD_CO_TRY(
         require(!serving.isEmpty(), "The ingress's nodes have left the cluster; name others"));
-    // Any voter may become the leader, and an older one would drop these options.
-    int level = settings.classes || settings.proxies ? 1 : 0;
-    if (settings.proxies && !settings.proxies->ranges.filter(":").isEmpty())
-        level = 2;
-    QStringList nodes = level > 0 ? serving + control::votingPeersOf(m_nodes) : serving;
-    nodes.removeDuplicates();
-    auto all = runEach<api::IngressSupport>(nodes, [&](const QString &node) {
-        const api::IngressPorts request = serving.contains(node) ? ports : api::IngressPorts();
-        return node == m_nodes.self()
-                   ? m_proxy.check(request.ports)
-                   : control::callPeer(
-                         m_nodes, node, api::kNodeIngressCheck, request, kNodeCheckDeadlineMs);
-    });
+    auto all = control::callEach(
+        m_nodes, serving, api::kNodeIngressCheck, ports, kNodeCheckDeadlineMs,
+        [this, ports] { return m_proxy.check(ports.ports, ports.ipv6); });
     QD_CO_TRY_ASSIGN(results, co_await all);
     for (const auto &[node, reply] : *results) {
-        const QString cause = reply ? QString() : reply.error().code;
-        const bool isRefused = cause == code::notFound || cause == code::conflict;
-        if (isRefused && serving.contains(node))
+        if (!reply &&
+            (reply.error().code == code::notFound || reply.error().code == code::conflict))
             co_return fail(reply.error());
-        // Only an older agent refuses a request without ports.
-        if (isRefused || cause == code::unsupported || (reply && reply->level < level))
-            co_return fail(
-                code::unsupported, "Upgrade the agent of " + m_nodes.nameOf(node) + " first");
     }
     co_return {};
 }
@@ -149,6 +140,7 @@ Task<api::IngressStatus> VoterService::enable(api::IngressEnable request)
 {
     const operations::Records<Settings> &stored = m_controller.storedSettings();
     QD_CO_TRY(co_await stored.sync());
+    QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
     QD_CO_TRY_ASSIGN(current, stored.get());
     // The leader may be deleting the record of a disabled ingress.
     const auto index = current->enabled ? std::optional(stored.indexOf()) : std::nullopt;
@@ -159,7 +151,6 @@ Task<api::IngressStatus> VoterService::enable(api::IngressEnable request)
         {.kind = "ingress.enabled",
          .subject = "ingress",
          .message = "Enabled on " + m_controller.describe(*settings).nodeNames.join(", ")});
-    QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
     for (const QDeadlineTimer deadline(kEnableWait);;) {
         co_await sleepFor(kEnablePollInterval);
         auto now = co_await status();
@@ -193,6 +184,7 @@ Task<api::IngressStatus> VoterService::status()
     result.classes = settings->classes.value_or(QStringList());
     result.trustedProxies = settings->proxies.value_or(TrustedProxies()).ranges;
     result.proxyProtocol = settings->proxies && settings->proxies->proxyProtocol;
+    result.ipv6 = hasIpv6(*settings);
     QD_CO_TRY_ASSIGN(gathered, co_await m_proxy.gather());
     const QString revision = m_controller.revision();
     for (const QString &node : std::as_const(result.settings.nodes)) {

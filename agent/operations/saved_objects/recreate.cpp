@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/saved_objects/recreate.h"
 
+#include "agent/kube/core/system_namespace.h"
 #include "shared/formats/kube/status.h"
+#include "shared/protocol/upgrade/migration.h"
 
 namespace qd::saved_objects {
 
@@ -48,7 +50,9 @@ struct Recreation {
 
     Task<> restore(ObjectPtr saved)
     {
-        const QJsonObject manifest = manifestOf(*saved, ns);
+        const QJsonObject current =
+            upgrade::migrated(upgradeHistoryOf(context.state()), saved->json);
+        const QJsonObject manifest = manifestOf(*makeObject(saved->key.kind, current, 0), ns);
         const Key key = keyOf(saved->key.kind, manifest);
         if (key != saved->key && isRevision(*saved)) { // a rollback would change the original
             outcome.notes += describe(key) + " is skipped: it is a revision of " + saved->key.ns;

@@ -7,6 +7,7 @@
 #include "console/client/session/pairing.h"
 #include "console/client/session/remote_client.h"
 #include "console/client/session/user_profiles.h"
+#include "console/client/upgrade/upgrade_check.h"
 #include "shared/base/invalid.h"
 #include "shared/os/system.h"
 #include "shared/protocol/api/methods/cluster.h"
@@ -239,6 +240,18 @@ Task<> requireRollingUpgrade(Client &client, Plan plan)
 {
     QD_CO_TRY_ASSIGN(running, co_await send(client, api::kNodeVersions));
     co_return plan.requireRollingUpgrade(running->items);
+}
+
+Task<> requireDecisions(Client &client)
+{
+    constexpr qsizetype maxListed = 5;
+    QD_CO_TRY_ASSIGN(findings, co_await upgrade::checkCluster(client));
+    QStringList listed;
+    for (const upgrade::Finding &each : findings->mid(0, maxListed))
+        listed += each.object + ": " + each.effect + ". ";
+    co_return require(
+        findings->isEmpty(), "The upgrade needs a decision. " + listed.join(QString()) +
+                                 "For the whole list and what to do, run qdctl upgrade check");
 }
 
 Task<> requireVersion(Client &client, QString nodeId, QString version)

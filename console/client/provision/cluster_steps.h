@@ -29,6 +29,8 @@ Task<QList<HealthProblem>> readProblems(session::Client &client);
 Task<QStringList> readPendingVolumes(session::Client &client);
 /// See Plan::requireRollingUpgrade().
 Task<> requireRollingUpgrade(session::Client &client, Plan plan);
+/// Fails with the findings of the upgrade's check, if there are any.
+Task<> requireDecisions(session::Client &client);
 Task<> requireVersion(session::Client &client, QString nodeId, QString version);
 /// Waits until the node runs `version` and healthGate() has passed for some seconds.
 Task<>

@@ -260,6 +260,7 @@ Task<> Run::checkCluster()
 {
     if (m_request.action == Action::Upgrade) {
         QD_CO_TRY(co_await requireRollingUpgrade(*m_client, m_plan));
+        QD_CO_TRY(co_await requireDecisions(*m_client));
         QD_CO_TRY_ASSIGN(problems, co_await readProblems(*m_client));
         if (select([](const Machine &each) { return !each.log.isEmpty(); }).isEmpty())
             m_problems = *problems; // only until the first command has run

@@ -6,8 +6,8 @@
 /// The annotations and conditions that say where a LoadBalancer Service gets its addresses.
 namespace qd::kube {
 
-/// With the value "nodes", a LoadBalancer Service gets the nodes' addresses. A Service of version
-/// 0.1 lacks it, so that an upgrade takes no port from a node's own programs.
+/// With the value "nodes", which a new LoadBalancer Service gets by default, it takes the nodes'
+/// addresses. With "none" it does not.
 inline const QString kBalancerAnnotation = QStringLiteral("quarterdeck/load-balancer");
 /// Says whether such a Service has got them.
 inline const QString kBalancerCondition = QStringLiteral("NodeAddressesAssigned");

@@ -107,7 +107,7 @@ void addLoadBalancerWork(const State &state, const Change &change, std::vector<W
         change.revision != 0 &&
         (change.kind() == Kind::Node
              ? balancerAddressOf(change.before) != balancerAddressOf(change.after)
-             : object.key == poolModeKey() ||
+             : object.key == systemNamespaceKey() ||
                    (change.kind() == Kind::Service && usesNodeAddresses(change.before)));
     if (!affectsAll)
         return;

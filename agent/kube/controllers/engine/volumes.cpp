@@ -133,7 +133,6 @@ void bindClaim(const State &state, const ObjectPtr &volume, Plan &plan)
             json, "metadata.annotations", kinds::kEphemeralAnnotation,
             isEphemeral ? QJsonValue("true") : QJsonValue(QJsonValue::Undefined));
     const bool isFirst = stringAt(claim, "status.phase") != u"Bound";
-    // The workload of a volume that 0.2 has bound may depend on the modes of its files.
     if (isFirst && valueAt(json, "spec.local").isObject() &&
         annotationOf(json, kinds::kFsGroupAnnotation).isEmpty())
         setEntry(json, "metadata.annotations", kinds::kFsGroupAnnotation, "true");

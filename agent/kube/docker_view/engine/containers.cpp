@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/docker_view/engine/containers.h"
 
-#include "agent/kube/core/cluster_switches.h"
+#include "agent/kube/core/system_namespace.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/compose_names.h"
 #include "shared/formats/kube/compose_options.h"
@@ -191,7 +191,7 @@ Result<Scope> scopeOf(const State &state, const Viewer &viewer)
     if (!pod || pod->uid != viewer.uid || !hasView(pod->json.only({"spec.volumes"})))
         return fail(code::unreachable, "the cluster does not know this pod yet, or no longer");
     const QString application = pod->labels.value(kApplicationLabel);
-    const ObjectPtr system = state.find(switchesKey());
+    const ObjectPtr system = state.find(systemNamespaceKey());
     Grant grant = system ? grantsOf(system->json).value(pod->key.ns + u'/' + application) : Grant();
     // Whoever may write this namespace's pods gets the view, so it must be worth nothing to them.
     grant.seesCluster &= isUnconfined(state, pod->key.ns);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/docker_view/engine/traefik.h"
 
-#include "agent/kube/core/cluster_switches.h"
+#include "agent/kube/core/system_namespace.h"
 #include "agent/kube/kinds/ingress.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/compose_sharing.h"
@@ -119,7 +119,8 @@ bool isIsolatedFrom(const State &state, const Object &workload, const Object &cl
 {
     StringMap labels = stringMapAt(workload.json, "spec.template.metadata.labels");
     labels[isolation::kMarker] = isolation::kVersion;
-    const QStringList names{applicationOf(client.json), client.key.ns + "/*"};
+    const QStringList names{
+        applicationOf(client.json), client.key.ns + "/*", isolation::kEveryClient};
     bool isIsolated = false;
     for (const ObjectPtr &policy : state.inNamespace(Kind::NetworkPolicy, workload.key.ns)) {
         const StringMap selector = stringMapAt(policy->json, "spec.podSelector.matchLabels");
@@ -166,7 +167,7 @@ QString findTraefik(const State &state, const QJsonObject &ingress, const QStrin
     if (runsTraefik(state, applicationOf(ingress), ignored))
         return applicationOf(ingress);
 
-    const ObjectPtr system = state.find(switchesKey());
+    const ObjectPtr system = state.find(systemNamespaceKey());
     const auto home = state.find({Kind::Namespace, {}, stringAt(ingress, "metadata.namespace")});
     if (!system || (home && !sharing::isUnconfined(home->labels)))
         return {};

@@ -3,7 +3,7 @@
 
 #include "agent/kube/kubelet/engine/launch_plan.h"
 #include "shared/formats/kube/compose_options.h"
-#include "shared/formats/kube/default_subjects.h"
+#include "shared/formats/kube/node_role.h"
 
 namespace qd::kube::kubelet {
 
@@ -28,7 +28,7 @@ std::chrono::milliseconds ingressFollowTime(const State &state)
     // A worker sees only its own Node. The only ingress of a single voter follows the same cache.
     const auto &nodes = state.all(Kind::Node);
     const bool isAlone =
-        nodes.size() == 1 && nodes.begin()->second->labels.contains(defaults::kRoleLabel);
+        nodes.size() == 1 && nodes.begin()->second->labels.contains(kControlPlaneLabel);
     return std::chrono::milliseconds(isAlone ? 15 : 100);
 }
 

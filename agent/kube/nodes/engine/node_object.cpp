@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/nodes/engine/node_object.h"
 
-#include "agent/kube/core/token_support.h"
 #include "agent/kube/scheduling/engine/fit.h"
+#include "shared/formats/kube/node_role.h"
 #include "shared/formats/kube/quantity.h"
 
 namespace qd::kube::nodes {
@@ -69,13 +69,13 @@ void applyMetadata(QJsonObject &node, StringMap &labels, const StringMap &metada
     annotate(node, kMetadataAnnotation, keys.join(u','));
 }
 
-/// The label changes only with the role. Adding it in an upgrade would stop the pods of a DaemonSet
-/// that avoids it.
+/// The label changes only with the role. An upgraded voter gets it from the migration, because it
+/// stops the pods of a DaemonSet that avoids it.
 void followRole(QJsonObject &node, bool servesApi)
 {
     if (annotationOf(node, kApiPortAnnotation).isEmpty() == servesApi)
         setEntry(
-            node, "metadata.labels", "node-role.kubernetes.io/control-plane",
+            node, "metadata.labels", kControlPlaneLabel,
             servesApi ? QJsonValue("true") : QJsonValue(QJsonValue::Undefined));
 }
 
@@ -100,8 +100,8 @@ void applySelfReport(QJsonObject &node, const SelfReport &report, qint64 nowMs)
 {
     annotate(node, scheduling::kMemberAnnotation, report.name);
     followRole(node, report.apiPort != 0);
-    if (report.apiPort != 0)
-        annotate(node, kTokenAlgorithmAnnotation, QStringLiteral("ES256"));
+    if (report.apiPort != 0) // without it, a voter of 0.5 would sign its tokens with HS256
+        annotate(node, QStringLiteral("quarterdeck/token-algorithm"), QStringLiteral("ES256"));
     annotate(
         node, kApiPortAnnotation, report.apiPort ? QString::number(report.apiPort) : QString());
 

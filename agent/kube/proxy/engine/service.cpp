@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/proxy/engine/service.h"
 
-#include "agent/kube/core/published_ports.h"
 #include "agent/kube/core/settings.h"
-#include "shared/formats/kube/compose_options.h"
+#include "agent/kube/core/system_namespace.h"
+#include "shared/formats/kube/published_ports.h"
+#include "shared/protocol/upgrade/migration.h"
 
 #include <algorithm>
 
@@ -103,13 +104,12 @@ bool readPublishedPorts(Service &service, const QJsonObject &json)
     return isGranted;
 }
 
-/// An invalid range admits nobody. Releases up to 0.3 ignored the annotation.
-AddressList addressListOf(const QJsonObject &json, bool obeysAnnotation)
+/// An invalid range admits nobody.
+AddressList addressListOf(const QJsonObject &json)
 {
     QStringList texts = stringsAt(json, "spec.loadBalancerSourceRanges");
-    if (texts.isEmpty() && obeysAnnotation)
-        texts = annotationOf(json, "service.beta.kubernetes.io/load-balancer-source-ranges")
-                    .split(u',', Qt::SkipEmptyParts);
+    if (texts.isEmpty())
+        texts = annotationOf(json, kSourceRangesAnnotation).split(u',', Qt::SkipEmptyParts);
     AddressList::value_type ranges;
     for (const QString &text : std::as_const(texts))
         ranges << QHostAddress::parseSubnet(text.trimmed());
@@ -200,19 +200,21 @@ void ServiceTracker::noteAll(const State &state)
 
 std::vector<Service> ServiceTracker::takeChanges(const State &state)
 {
-    const bool publishes = isSwitchedOn(state, "published-ports");
+    const upgrade::History history = upgradeHistoryOf(state);
     std::vector<Service> services;
     for (const Key &key : std::exchange(m_changed, {})) {
         Service &service = services.emplace_back(Service{key});
         const ObjectPtr object = state.find(key);
         if (!object)
             continue;
-        readServiceSpec(service, objectAt(object->json, "spec"), state.serviceRange());
-        service.isPublished = hasDockerPorts(state, object->json);
-        service.allowed = addressListOf(object->json, publishes);
-        if (!publishes || !readPublishedPorts(service, object->json))
-            readBalancerAddresses(service, object->json, state.serviceRange());
-        if (forgoesNodePorts(state, object->json)) { // it may have them from an earlier release
+        const QJsonObject json = upgrade::untilMigration(history, object->json);
+        readServiceSpec(service, objectAt(json, "spec"), state.serviceRange());
+        service.isPublished = hasDockerPorts(json);
+        service.allowed = addressListOf(json);
+        if (!servesAllAddresses(json) || !readPublishedPorts(service, json))
+            readBalancerAddresses(service, json, state.serviceRange());
+        // A stored Service may have node ports. They close once the upgrade's check is clean.
+        if (forgoesNodePorts(json) && !history.awaits(upgrade::Rule::PublishedPorts)) {
             for (ServicePort &port : service.ports)
                 port.nodePort = 0;
         }

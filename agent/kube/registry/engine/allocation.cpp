@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/core/dns_service.h"
-#include "agent/kube/core/published_ports.h"
 #include "agent/kube/core/settings.h"
 #include "agent/kube/registry/engine/generated_fields.h"
+#include "shared/formats/kube/published_ports.h"
 #include "shared/formats/kube/status.h"
 
 #include <QHostAddress>
@@ -236,9 +236,8 @@ Result<bool> allocateAddresses(const Inputs &in, QJsonObject &service)
     const Taken &taken = in.taken;
     const auto newAddress = allocateClusterIp(in, spec, old, taken);
     const bool declines = stringAt(spec, "type") == "LoadBalancer" &&
-                          !boolAt(spec, "allocateLoadBalancerNodePorts", true) &&
-                          isSwitchedOn(in.state, "published-ports");
-    const bool picksPorts = !declines && !forgoesNodePorts(in.state, service);
+                          !boolAt(spec, "allocateLoadBalancerNodePorts", true);
+    const bool picksPorts = !declines && !forgoesNodePorts(service);
     const auto newPorts = newAddress ? allocateNodePorts(in, spec, old, picksPorts) : newAddress;
     if (!newPorts)
         return newPorts;

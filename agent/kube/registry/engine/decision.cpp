@@ -2,7 +2,6 @@
 #include "agent/kube/registry/engine/decision.h"
 
 #include "agent/kube/admission/validation.h"
-#include "agent/kube/core/cluster_switches.h"
 #include "agent/kube/core/pool_services.h"
 #include "agent/kube/core/settings.h"
 #include "agent/kube/kinds/custom_resources.h"
@@ -207,13 +206,11 @@ void enforceStrictRules(Kind kind, const QJsonObject &previous, admission::Findi
     }
 }
 
-/// Validation cannot know whether these fields apply, because that depends on the cluster.
+/// Validation cannot know whether this field applies, because that depends on the cluster.
 void dropWarningsAboutObeyedFields(
     const Inputs &in, const QJsonObject &object, QStringList &warnings)
 {
     warnings.removeIf([&](const QString &each) {
-        if (each.contains(u".emptyDir.sizeLimit: ignored"))
-            return isSwitchedOn(in.state, "ephemeral-storage-limits");
         return each.startsWith(u"spec.loadBalancerIP: ignored") &&
                wantsPoolAddress(poolModeOf(in.state), object);
     });

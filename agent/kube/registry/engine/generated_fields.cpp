@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/registry/engine/generated_fields.h"
 
-#include "agent/kube/core/cluster_switches.h"
 #include "agent/kube/core/service_ports.h"
 #include "agent/kube/core/settings.h"
+#include "agent/kube/core/system_namespace.h"
 #include "agent/kube/kinds/runtime_class.h"
 #include "shared/formats/kube/quantity.h"
 
@@ -150,12 +150,8 @@ void initializeObject(const Inputs &in, QJsonObject &object)
         finalizers.append("kubernetes");
         setAt(object, "spec.finalizers", finalizers);
     }
-    if (in.key == switchesKey()) { // it cannot be deleted, so the cluster has no workloads yet
-        for (const ClusterDefault &row : kClusterDefaults) {
-            if (row.storage == ClusterDefault::Storage::Switch)
-                setEntry(object, "metadata.annotations", row.switchKey(), "on");
-        }
-    }
+    if (in.key == systemNamespaceKey()) // it cannot be deleted, so there is nothing to migrate
+        upgrade::recordMigration(object, {in.nowMs, {}});
     completeByKind(in.key, object, {});
 }
 

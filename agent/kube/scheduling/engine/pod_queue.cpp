@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/scheduling/engine/pod_queue.h"
 
-#include "agent/kube/core/cluster_switches.h"
 #include "agent/kube/core/compact_json.h"
+#include "agent/kube/core/system_namespace.h"
 #include "agent/kube/kinds/priority_class.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/status.h"
@@ -87,7 +87,7 @@ void PodQueue::apply(const Change &change)
     const bool mayEndSurplus =
         m_overfullSets.remove(changed.uid) ||
         (change.before && m_overfullSets.remove(change.before->controllerUid));
-    if (mayEndSurplus || changed.key == switchesKey())
+    if (mayEndSurplus || changed.key == systemNamespaceKey())
         wake({.mayFit = true});
     if (change.kind() != Kind::Pod)
         return;
@@ -230,8 +230,8 @@ std::optional<Decision> PodQueue::preemptOrPark(const ClassPtr &podClass, QStrin
     Preemption plan;
     m_withoutVictims.remove(podClass->id);
     if (m_ledger.hasPodsBelow(podClass->priority) && kinds::mayPreempt(m_state, pod->json)) {
-        if (!isSwitchedOn(m_state, "preemption")) {
-            failure += " Preemption is off in this cluster.";
+        if (upgradeHistoryOf(m_state).awaits(upgrade::Rule::Preemption)) {
+            failure += " Preemption waits for the upgrade to end; see qdctl upgrade check.";
         } else if (!m_isPreempting && (!nominated.isEmpty() || m_nominees.size() < kMaxNominees)) {
             Ledger::Trial trial(m_ledger);
             reserveForNominees(trial, *podClass);

@@ -114,10 +114,11 @@ Task<QByteArray> Host::wireGuardPublicKey()
     return inWorker(m_worker, &WireGuard::publicKey, &m_dataPath.wireGuard());
 }
 
-Task<> Host::checkWireGuardTools()
+Task<> Host::checkWireGuardTools(bool needsKernel)
 {
-    return onWorker<void>(
-        [this](Netlink &netlink) { return m_dataPath.wireGuard().checkTools(netlink); });
+    return onWorker<void>([this, needsKernel](Netlink &netlink) {
+        return m_dataPath.wireGuard().checkTools(netlink, needsKernel);
+    });
 }
 
 Task<> Host::checkHandshakes(Assignment assignment)

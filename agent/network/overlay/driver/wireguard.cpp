@@ -78,19 +78,23 @@ Result<QByteArray> WireGuard::publicKey()
     return m_publicKey;
 }
 
-Result<void> WireGuard::checkTools(Netlink &netlink)
+Result<void> WireGuard::checkTools(Netlink &netlink, bool needsKernel)
 {
-    QD_TRY(checkSupport(netlink));
+    QD_TRY(checkSupport(netlink, needsKernel));
     QD_TRY(publicKey());
     return {};
 }
 
-Result<void> WireGuard::checkSupport(Netlink &netlink)
+Result<void> WireGuard::checkSupport(Netlink &netlink, bool needsKernel)
 {
     QD_TRY(findWg());
     constexpr char trial[] = "flannel-trial";
-    if (if_nametoindex(trial) == 0)
-        QD_TRY(addDeviceOrFindDaemon(netlink, trial));
+    if (if_nametoindex(trial) == 0) {
+        QD_TRY_ASSIGN(daemon, addDeviceOrFindDaemon(netlink, trial));
+        if (needsKernel && !daemon->isEmpty())
+            return fail(
+                code::unsupported, "The kernel lacks WireGuard, and wireguard-go is slower");
+    }
     Link link;
     link.index = int(if_nametoindex(trial));
     return link.index == 0 ? Result<void>() : netlink.remove(link);

@@ -20,9 +20,9 @@ public:
     /// Creates the private key at the first use. That key never leaves the node.
     Result<QByteArray> publicKey();
     /// Fails with what is missing.
-    Result<void> checkTools(Netlink &netlink);
+    Result<void> checkTools(Netlink &netlink, bool needsKernel);
     /// Likewise, without creating the key.
-    static Result<void> checkSupport(Netlink &netlink);
+    static Result<void> checkSupport(Netlink &netlink, bool needsKernel = false);
     /// Uses the kernel's driver, else wireguard-go. That is a daemon, which outlives the agent and
     /// exits when its device is removed.
     static Result<void> createDevice(Netlink &netlink, const QString &name);

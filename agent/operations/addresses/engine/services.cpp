@@ -102,7 +102,7 @@ bool concernsAddresses(const kube::State &state, const kube::Change &change)
                siteOf(change.before) != siteOf(change.after);
     if (change.kind() == Kind::EndpointSlice)
         return hasLocalPolicy(state.find(serviceKeyOf(change.object())));
-    return change.object().key == kube::poolModeKey();
+    return change.object().key == kube::systemNamespaceKey();
 }
 
 QList<Allocation> serviceRequests(const kube::State &state, const Table &table)

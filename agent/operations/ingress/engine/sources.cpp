@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/ingress/engine/sources.h"
 
-#include "agent/kube/core/cluster_switches.h"
+#include "agent/kube/core/system_namespace.h"
 #include "agent/kube/docker_view/engine/traefik.h"
 #include "agent/kube/kinds/definition.h"
 #include "agent/kube/kinds/ingress.h"
@@ -12,6 +12,7 @@
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/unitfile/specifier.h"
 #include "shared/formats/unitfile/unit_file.h"
+#include "shared/protocol/upgrade/migration.h"
 
 #include <QRegularExpression>
 #include <QUrl>
@@ -164,9 +165,7 @@ Route readAnnotations(Source &source)
     static const QRegularExpression restriction(
         "auth|(white|black|allow|deny)-?list|snippet|middlewares|modsecurity|plugins");
     Route common{.backend = {source.ns}};
-    const kube::StringMap annotations =
-        kube::stringMapAt(source.object->json, "metadata.annotations");
-    for (const auto &[name, value] : annotations.asKeyValueRange()) {
+    for (const auto &[name, value] : std::as_const(source.annotations).asKeyValueRange()) {
         if (name.startsWith(u"cert-manager.io/"))
             source.issuer = "none";
         const QString last = name.section(u'/', 1);
@@ -180,11 +179,6 @@ Route readAnnotations(Source &source)
             name.startsWith(u"acme.cert-manager.io/") || admitsEveryone(name, value) ||
             applyOption(source, common.backend, name, value) || !name.contains(routing))
             continue;
-        if (!source.obeysNginxLimits && matchesWhole(name, kube::defaults::kNginxLimits)) {
-            source.notes << "The annotation " + name +
-                                " is ignored without the cluster default nginx-annotations";
-            continue;
-        }
         if (name.startsWith(kNginxPrefix) &&
             (last == u"rewrite-target" || applyNginx(source, common, last, value.trimmed())))
             continue;
@@ -216,8 +210,7 @@ Route readPath(Source &source, const QString &host, const QJsonObject &entry, Ro
     QString path = kube::stringAt(entry, "path");
     common = withService(common, kube::objectAt(entry, "backend"));
     const QString rewrite = kNginxPrefix + QString("rewrite-target");
-    const QString target =
-        source.obeysNginxLimits ? kube::annotationOf(source.object->json, rewrite) : QString();
+    const QString target = source.annotations.value(rewrite);
     if (const auto match = stripping.match(path + u' ' + target); match.hasMatch()) {
         if (match.capturedLength(1) > 0)
             common.declare("strip-prefix", match.captured(1));
@@ -360,6 +353,7 @@ QList<Source> ingressSources(const kube::State &state, const QStringList &adopte
 {
     using namespace kube::kinds;
     const QString defaultClass = defaultClassOf(state, kIngressClass, kDefaultIngressAnnotation);
+    const upgrade::History history = kube::upgradeHistoryOf(state);
     QList<Source> sources;
     for (const auto &[key, object] : state.all(kIngress)) {
         const QString name = classOf(*object, defaultClass);
@@ -370,7 +364,8 @@ QList<Source> ingressSources(const kube::State &state, const QStringList &adopte
         if (!isOurs && !adopted.contains(name))
             continue;
         Source source{"ingress/" + key.ns + u'/' + key.name, key.ns, object};
-        source.obeysNginxLimits = kube::isSwitchedOn(state, "nginx-annotations");
+        source.annotations = kube::stringMapAt(
+            upgrade::untilMigration(history, object->json), "metadata.annotations");
         readRules(source, readAnnotations(source));
         readTls(source);
         sources << withinLimits(source);

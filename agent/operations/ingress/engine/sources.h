@@ -24,7 +24,7 @@ struct Source {
     QString issuer;    ///< as Demand::issuer
     QStringList notes; ///< what is ignored
     QString error;     ///< why its routes respond with 503; they still hold their hosts and paths
-    bool obeysNginxLimits = false; ///< the cluster has the default "nginx-annotations"
+    kube::StringMap annotations = {}; ///< those of `object` that apply
 };
 
 /// Why this route of the source must be closed.

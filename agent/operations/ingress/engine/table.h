@@ -4,6 +4,7 @@
 #include "agent/operations/certificates/engine/renewal.h"
 #include "agent/operations/core/keys.h"
 #include "shared/formats/routes/options.h"
+#include "shared/protocol/upgrade/history.h"
 
 /// The stored records of the ingress.
 namespace qd::ingress {
@@ -45,8 +46,15 @@ struct Settings {
     int httpsPort = 443;
     std::optional<QStringList> classes = {};
     std::optional<TrustedProxies> proxies = {};
-    QD_FIELDS(enabled, nodes, address, httpPort, httpsPort, classes, proxies)
+    std::optional<bool> ipv6 = {}; ///< read it with wantsIpv6()
+    QD_FIELDS(enabled, nodes, address, httpPort, httpsPort, classes, proxies, ipv6)
 };
+
+/// The records of releases up to 0.5 lack the setting. It then has the value that the cluster had.
+inline bool wantsIpv6(std::optional<bool> setting, const upgrade::History &history)
+{
+    return setting.value_or(!history.lacked(upgrade::Rule::PublishedPorts));
+}
 
 struct Owners {
     QMap<QString, QString> namespaces; ///< by host
@@ -102,8 +110,10 @@ struct Table {
     QString thumbprint;
     std::optional<TrustedProxies> proxies = {};
     std::optional<QList<Route>> guarded = {}; ///< only in the stored form
+    std::optional<bool> ipv6 = {};
     QD_FIELDS(
-        httpPort, httpsPort, routes, certificates, challengeHosts, thumbprint, proxies, guarded)
+        httpPort, httpsPort, routes, certificates, challengeHosts, thumbprint, proxies, guarded,
+        ipv6)
 };
 
 /// Release 0.3 ignores the options of routes. So all routes of a host with a restriction are stored

@@ -32,6 +32,8 @@ void reportIngress(Invocation &run, const api::IngressStatus &status)
             run.out().line(
                 "Trusted proxies: " + status.trustedProxies.join(", ") +
                 (status.proxyProtocol ? " (PROXY protocol)" : ""));
+        if (status.ipv6 == false)
+            run.out().line("IPv6: off");
         run.out().line(QStringLiteral("Ports: %1 (HTTP), %2 (HTTPS)\n")
                            .arg(settings.httpPort)
                            .arg(settings.httpsPort));
@@ -76,20 +78,19 @@ void enableIngress(Invocation &run)
             (name == u"class" ? request.classes : request.trustedProxies) =
                 values.all(name) == QStringList{"none"} ? QStringList() : values.all(name);
     }
-    if (values.has("proxy-protocol")) {
-        request.proxyProtocol = values.text("proxy-protocol") == u"on";
-        if (!*request.proxyProtocol && values.text("proxy-protocol") != u"off")
-            return run.wrongUsage("--proxy-protocol must be on or off");
+    for (const QString name : {"proxy-protocol", "ipv6"}) {
+        if (!values.has(name))
+            continue;
+        if (values.text(name) != u"on" && values.text(name) != u"off")
+            return run.wrongUsage("--" + name + " must be on or off");
+        (name == u"ipv6" ? request.ipv6 : request.proxyProtocol) = values.text(name) == u"on";
     }
     run.then(
         run.call(api::kIngressEnable, request, kIngressCall),
         [&run, request](const api::IngressStatus &status) {
-            if (request.classes.value_or(status.classes) == status.classes &&
-                request.trustedProxies.value_or(status.trustedProxies) == status.trustedProxies &&
-                request.proxyProtocol.value_or(status.proxyProtocol) == status.proxyProtocol)
-                return reportIngress(run, status);
-            run.out().error("The agent has ignored the classes and proxies; upgrade it first");
-            run.finish(exit_status::failed);
+            if (request.ipv6 && status.ipv6 != request.ipv6)
+                return run.fail({code::unsupported, "--ipv6 is ignored; upgrade the nodes first"});
+            reportIngress(run, status);
         });
 }
 
@@ -204,7 +205,8 @@ QList<Applet> ingressApplets()
         singleOption("https-port", "PORT", "the port for HTTPS (default: 443)"),
         {"class", "NAME", "also serve this class, or none; may be repeated"},
         {"trusted-proxy", "RANGE", "a load balancer in front, or none; may be repeated"},
-        singleOption("proxy-protocol", "on|off", "trusted proxies send the PROXY protocol")};
+        singleOption("proxy-protocol", "on|off", "trusted proxies send the PROXY protocol"),
+        singleOption("ipv6", "on|off", "also listen on the nodes' IPv6 addresses (default: on)")};
     enable.examples = QStringList{
         "qdctl ingress enable", "qdctl ingress enable --node node-1 --address 10.0.0.100"};
     enable.exits = QStringList{"1 the ingress is not ready, or the request failed"};

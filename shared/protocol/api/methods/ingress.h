@@ -15,7 +15,8 @@ struct IngressEnable {
     std::optional<QStringList> classes;        ///< served in addition to the ingress's own
     std::optional<QStringList> trustedProxies; ///< IP addresses or ranges
     std::optional<bool> proxyProtocol;         ///< they send it instead of X-Forwarded-For
-    QD_FIELDS(nodes, address, httpPort, httpsPort, classes, trustedProxies, proxyProtocol)
+    std::optional<bool> ipv6;                  ///< it also listens on the nodes' IPv6 addresses
+    QD_FIELDS(nodes, address, httpPort, httpsPort, classes, trustedProxies, proxyProtocol, ipv6)
 };
 
 struct IngressStatus {
@@ -26,16 +27,18 @@ struct IngressStatus {
     QStringList classes = {};
     QStringList trustedProxies = {};
     bool proxyProtocol = false;
-    QD_FIELDS(settings, nodes, ready, warnings, classes, trustedProxies, proxyProtocol)
+    std::optional<bool> ipv6 = {};
+    QD_FIELDS(settings, nodes, ready, warnings, classes, trustedProxies, proxyProtocol, ipv6)
 };
 
 struct IngressPorts {
     QList<int> ports; ///< empty: check nothing, and only report the level
-    QD_FIELDS(ports)
+    std::optional<bool> ipv6 = {};
+    QD_FIELDS(ports, ipv6)
 };
 
 struct IngressSupport {
-    int level = 0; ///< 1: the agent knows adopted classes and trusted proxies; 2: also of IPv6
+    int level = 0; ///< always 2, which a voter of 0.5 requires
     QD_FIELDS(level)
 };
 

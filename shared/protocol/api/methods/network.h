@@ -35,9 +35,10 @@ struct NetworkEnable {
 };
 
 struct NetworkBackend {
-    QString name;       ///< "wireguard" or "vxlan"
-    bool force = false; ///< switch at once, without checking or waiting for any node
-    QD_FIELDS(name, force)
+    QString name;             ///< "wireguard" or "vxlan"
+    bool force = false;       ///< switch at once, without checking or waiting for any node
+    bool needsKernel = false; ///< refuse if a node would use the slower wireguard-go
+    QD_FIELDS(name, force, needsKernel)
 };
 
 /// What a node must confirm before a switch of the back end continues.
@@ -46,7 +47,8 @@ struct NetworkSwitchCheck {
     bool tools = false;      ///< it can run WireGuard
     bool handshakes = false; ///< it has had a WireGuard handshake with every peer
     bool probes = false;     ///< it reaches every node across the overlay
-    QD_FIELDS(config, tools, handshakes, probes)
+    bool kernel = false;     ///< with `tools`: its kernel has WireGuard
+    QD_FIELDS(config, tools, handshakes, probes, kernel)
 };
 
 inline constexpr Method<NetworkBackend, NetworkStatus> kNetworkSetBackend{

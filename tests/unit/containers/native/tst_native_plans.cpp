@@ -89,11 +89,11 @@ private Q_SLOTS:
 
     void onlyOrdinaryContainersGetAProbeRunner()
     {
-        Record plain{.launch = {.strict = true}, .pod = PodMember()};
+        Record plain{.pod = PodMember()};
         plain.launch.process.capabilities = defaultCapabilities();
         QVERIFY(allowsProbeRunner(plain, {1000}));
         QList<Record> others(9, plain);
-        others[0].launch.strict = false;
+        others[0].pod.reset();
         others[1].launch.privileged = true;
         others[2].launch.appArmorProfile = "custom";
         others[3].launch.limits.maxProcesses = 99;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/kube/core/cluster_switches.h"
+#include "agent/kube/core/system_namespace.h"
 #include "agent/kube/kinds/disruption_budget.h"
 #include "shared/base/random.h"
 #include "tests/unit/kube/scheduling/scheduled_cluster.h"

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/upgrade/upgrade_check.h"
+
+#include "console/client/kube/client.h"
+#include "console/client/session/calls.h"
+#include "shared/formats/kube/json.h"
+#include "shared/protocol/api/methods/automation_source.h"
+#include "shared/protocol/api/methods/store.h"
+#include "shared/protocol/model/etcd_error.h"
+#include "shared/protocol/upgrade/check.h"
+#include "shared/protocol/upgrade/scripts.h"
+
+namespace qd::upgrade {
+namespace {
+
+template <class Request, class Reply>
+Task<Reply> ask(session::Client &client, api::Method<Request, Reply> method, Request request = {})
+{
+    return fromFuture(session::call(client, method, request));
+}
+
+Task<QSet<QString>> readAccepted(session::Client &client)
+{
+    QSet<QString> ids;
+    api::StoreGet request{.key = kAcceptedDirectory, .recursive = true, .quorum = true};
+    const auto contents = co_await ask(client, api::kStoreGet, request);
+    if (isKeyNotFound(contents))
+        co_return ids;
+    QD_CO_TRY(contents);
+    for (const StoreEntry &entry : contents->children)
+        ids += entry.key.mid(kAcceptedDirectory.size() + 1);
+    co_return ids;
+}
+
+Task<QMap<QString, QStringList>> readScriptAdditions(session::Client &client)
+{
+    QMap<QString, QStringList> additions;
+    QD_CO_TRY_ASSIGN(automations, co_await ask(client, api::kAutomationList));
+    for (const Automation &automation : std::as_const(automations->items)) {
+        const api::Name name{automation.name};
+        const auto definition = co_await ask(client, api::kAutomationGet, name);
+        // An admin is denied only an application's task, which has no script of a user's.
+        if (!definition && definition.error().code == code::denied)
+            continue;
+        QD_CO_TRY(definition);
+        additions.insert(automation.name, qtAdditionsIn(definition->script));
+    }
+    co_return additions;
+}
+
+/// It asks the store, because the first request to the Kubernetes API would start Kubernetes.
+Task<QJsonObject> readSystemNamespace(session::Client &client)
+{
+    const api::StoreGet request{.key = "/registry/namespaces/kube-system", .quorum = true};
+    const auto stored = co_await ask(client, api::kStoreGet, request);
+    if (isKeyNotFound(stored))
+        co_return QJsonObject();
+    QD_CO_TRY(stored);
+    co_return kube::parseJsonObject(stored->entry.value);
+}
+
+Task<QList<QJsonObject>> readObjects(kubeclient::Client client)
+{
+    QList<QJsonObject> objects;
+    for (const QString kind : kCheckedKinds) {
+        const kubeclient::Query query{
+            .labelSelector = kind == u"Secret" ? "owner=quarterdeck" : QString()};
+        QD_CO_TRY_ASSIGN(listing, co_await client.list(*kube::findResource(kind), query));
+        objects += listing->items;
+    }
+    co_return objects;
+}
+
+Task<Facts> readFacts(session::Client &client)
+{
+    QD_CO_TRY_ASSIGN(system, co_await readSystemNamespace(client));
+    Facts facts{.system = *system};
+    if (!needsCheck(facts.system))
+        co_return facts;
+
+    QD_CO_TRY_ASSIGN(accepted, co_await readAccepted(client));
+    facts.accepted = *accepted;
+    QD_CO_TRY_ASSIGN(additions, co_await readScriptAdditions(client));
+    facts.scriptAdditions = *additions;
+    if (!system->isEmpty()) {
+        const kubeclient::Client kubernetes(kubeclient::sessionTransport(client));
+        QD_CO_TRY_ASSIGN(objects, co_await readObjects(kubernetes));
+        facts.objects = *objects;
+    }
+    co_return facts;
+}
+
+} // namespace
+
+Task<Findings> checkCluster(session::Client &client)
+{
+    const auto facts = co_await readFacts(client);
+    if (!facts)
+        co_return fail(facts.error().during("Cannot check the upgrade"));
+    co_return check(*facts);
+}
+
+Task<> accept(session::Client &client, Finding finding)
+{
+    const api::StoreWrite request{.key = kAcceptedDirectory + u'/' + finding.id()};
+    QD_CO_TRY(co_await ask(client, api::kStoreSet, request));
+    co_return {};
+}
+
+} // namespace qd::upgrade

@@ -1,0 +1,252 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/protocol/upgrade/check.h"
+
+#include "shared/formats/kube/node_role.h"
+#include "shared/formats/kube/pod.h"
+#include "shared/formats/kube/published_ports.h"
+#include "shared/protocol/upgrade/applications.h"
+#include "shared/protocol/upgrade/migration.h"
+
+#include <algorithm>
+
+namespace qd::upgrade {
+namespace {
+
+using Objects = QList<QJsonObject>;
+
+/// The object that a user edits to change a pod.
+struct Workload {
+    QString name;
+    QJsonObject pod; ///< or its template
+};
+
+Objects ofKind(Objects objects, QStringView kind)
+{
+    objects.removeIf([kind](const auto &each) { return kube::stringAt(each, "kind") != kind; });
+    return objects;
+}
+
+QString findingNameOf(const QJsonObject &object)
+{
+    QStringList parts{
+        kube::stringAt(object, "kind"), kube::stringAt(object, "metadata.namespace"),
+        kube::stringAt(object, "metadata.name")};
+    parts.removeAll(QString());
+    return parts.join(u'/');
+}
+
+/// Empty if the object makes no pods, or never will again.
+QJsonObject podOfWorkload(const QJsonObject &object)
+{
+    const QString kind = kube::stringAt(object, "kind");
+    if (kind == u"Pod")
+        return kube::isPodTerminal(object) ? QJsonObject() : object;
+    if (kind == u"CronJob")
+        return kube::objectAt(object, "spec.jobTemplate.spec.template");
+    if (kind == u"Job" &&
+        (kube::isConditionTrue(object, "Complete") || kube::isConditionTrue(object, "Failed")))
+        return {};
+    return kube::objectAt(object, "spec.template");
+}
+
+QList<Workload> workloadsIn(const Objects &objects)
+{
+    QSet<QString> owners;
+    for (const QJsonObject &object : objects) {
+        if (kube::stringAt(object, "kind") != u"Node") // it owns the mirrors of static pods
+            owners += kube::stringAt(object, "metadata.uid");
+    }
+    const auto isListed = [&owners](const QJsonObject &reference) {
+        return kube::boolAt(reference, "controller") &&
+               owners.contains(kube::stringAt(reference, "uid"));
+    };
+
+    QList<Workload> workloads;
+    for (const QJsonObject &object : objects) {
+        const QJsonObject pod = podOfWorkload(object);
+        if (!pod.isEmpty() &&
+            std::ranges::none_of(kube::objectsAt(object, "metadata.ownerReferences"), isListed))
+            workloads += {findingNameOf(object), pod};
+    }
+    return workloads;
+}
+
+Objects everyContainerOf(const QJsonObject &pod)
+{
+    return kube::objectsAt(pod, "spec.initContainers") + kube::objectsAt(pod, "spec.containers");
+}
+
+bool hasDiskLimit(const QJsonObject &pod)
+{
+    const auto limitsLayer = [](const QJsonObject &container) {
+        return kube::objectAt(container, "resources.limits").contains(u"ephemeral-storage");
+    };
+    const auto limitsVolume = [](const QJsonObject &volume) {
+        return kube::objectAt(volume, "emptyDir").contains(u"sizeLimit") &&
+               kube::stringAt(volume, "emptyDir.medium") != u"Memory";
+    };
+    return std::ranges::any_of(everyContainerOf(pod), limitsLayer) ||
+           std::ranges::any_of(kube::objectsAt(pod, "spec.volumes"), limitsVolume);
+}
+
+bool usesKubeletPort(const QJsonObject &pod)
+{
+    constexpr int kubeletPort = 10250;
+    const char *field = kube::boolAt(pod, "spec.hostNetwork") ? "containerPort" : "hostPort";
+    Objects ports;
+    for (const QJsonObject &container : everyContainerOf(pod))
+        ports += kube::objectsAt(container, "ports");
+    return std::ranges::any_of(ports, [field](const QJsonObject &port) {
+        return kube::integerAt(port, field) == kubeletPort;
+    });
+}
+
+bool isPlacedByRole(const QJsonObject &pod)
+{
+    return kube::objectAt(pod, "spec.nodeSelector").contains(kube::kControlPlaneLabel) ||
+           kube::toCompactJson(kube::objectAt(pod, "spec.affinity.nodeAffinity"))
+               .contains(kube::kControlPlaneLabel);
+}
+
+/// A spec does not show which system calls a program makes. But one with SYS_ADMIN usually mounts,
+/// which the AppArmor profile denies.
+bool mayMount(const QJsonObject &pod)
+{
+    const QString podProfile = kube::stringAt(pod, "spec.securityContext.appArmorProfile.type");
+    const bool hasComposeProfile = kube::composepod::optionsOf(pod).contains(u"appArmor");
+    return std::ranges::any_of(everyContainerOf(pod), [&](const QJsonObject &container) {
+        const QJsonObject context = kube::objectAt(container, "securityContext");
+        const QStringList added = kube::stringsAt(context, "capabilities.add");
+        const bool isExempt = kube::boolAt(context, "privileged") || hasComposeProfile ||
+                              podProfile == u"Unconfined" ||
+                              kube::stringAt(context, "appArmorProfile.type") == u"Unconfined";
+        return !isExempt && (added.contains(u"ALL") || !added.filter("SYS_ADMIN").isEmpty());
+    });
+}
+
+qint64 priorityOfWorkload(const QJsonObject &pod, const Objects &classes)
+{
+    const QString name = kube::stringAt(pod, "spec.priorityClassName");
+    const auto chosen = std::ranges::find_if(classes, [&name](const QJsonObject &each) {
+        return name.isEmpty() ? kube::boolAt(each, "globalDefault")
+                              : kube::stringAt(each, "metadata.name") == name;
+    });
+    const qint64 ofClass = chosen == classes.end() ? 0 : kube::integerAt(*chosen, "value");
+    return kube::integerAt(pod, "spec.priority", ofClass);
+}
+
+Findings checkWorkloads(const History &history, const Objects &objects)
+{
+    const QList<Workload> workloads = workloadsIn(objects);
+    const Objects classes = ofKind(objects, u"PriorityClass");
+    const bool labelsVoters = std::ranges::any_of(ofKind(objects, u"Node"), lacksControlPlaneLabel);
+    qint64 topPriority = std::numeric_limits<qint64>::min();
+    for (const Workload &workload : workloads)
+        topPriority = std::max(topPriority, priorityOfWorkload(workload.pod, classes));
+
+    Findings found;
+    for (const auto &[name, pod] : workloads) {
+        if (history.lacked(Rule::DiskLimits) && hasDiskLimit(pod))
+            found +=
+                {"disk-limits", name, "A pod that exceeds its disk limits will be evicted",
+                 "Raise or remove its ephemeral-storage limit or its emptyDir's sizeLimit"};
+        if (history.lacked(Rule::Preemption) && priorityOfWorkload(pod, classes) < topPriority)
+            found +=
+                {"preemption", name,
+                 "Its pods may be evicted for a pod of higher priority that fits nowhere",
+                 "Give the workloads the same PriorityClass"};
+        if (history.lacked(Rule::KubeletPort) && usesKubeletPort(pod))
+            found +=
+                {"kubelet-port", name, "The kubelet will take its port 10250",
+                 "Give it another host port"};
+        if (history.lacked(Rule::ContainerConfinement) && mayMount(pod))
+            found +=
+                {"confinement", name,
+                 "From its next start, AppArmor will deny it mounts, despite SYS_ADMIN",
+                 "If it mounts, set security_opt: [apparmor:unconfined], or appArmorProfile: "
+                 "{type: Unconfined}"};
+        if (labelsVoters && isPlacedByRole(pod))
+            found +=
+                {"control-plane-label", name,
+                 QString("It selects or avoids ") + kube::kControlPlaneLabel +
+                     ", which the voters will get",
+                 "Place it by another label"};
+    }
+    return found;
+}
+
+Findings checkService(const QJsonObject &service)
+{
+    QStringList nodePorts;
+    for (const QJsonObject &port : kube::objectsAt(service, "spec.ports")) {
+        if (const qint64 number = kube::integerAt(port, "nodePort"); number != 0)
+            nodePorts += QString::number(number);
+    }
+
+    Findings found;
+    if (kube::forgoesNodePorts(service) && !nodePorts.isEmpty())
+        found +=
+            {"node-ports", findingNameOf(service),
+             "Node ports that its source does not ask for will close: " + nodePorts.join(", "),
+             "Point their clients at the published ports, and accept this"};
+    const QString ranges = kube::annotationOf(service, kube::kSourceRangesAnnotation);
+    if (!ranges.isEmpty() && kube::stringsAt(service, "spec.loadBalancerSourceRanges").isEmpty())
+        found +=
+            {"source-ranges", findingNameOf(service), "Its ports will admit only " + ranges,
+             "Remove its annotation " + kube::kSourceRangesAnnotation};
+    return found;
+}
+
+Findings checkPortsAndRoutes(const History &history, const Objects &objects)
+{
+    Findings found;
+    if (history.lacked(Rule::PublishedPorts)) {
+        for (const QJsonObject &service : ofKind(objects, u"Service"))
+            found += checkService(service);
+    }
+    if (history.lacked(Rule::NginxAnnotations)) {
+        for (const QJsonObject &ingress : ofKind(objects, u"Ingress")) {
+            if (const QStringList keys = nginxLimitsOf(ingress); !keys.isEmpty())
+                found +=
+                    {"nginx-annotations", findingNameOf(ingress),
+                     "The ingress will obey " + keys.join(", "), "Remove those annotations"};
+        }
+    }
+    return found;
+}
+
+Findings checkScripts(const QMap<QString, QStringList> &additions)
+{
+    Findings found;
+    for (const auto &[name, used] : additions.asKeyValueRange()) {
+        if (!used.isEmpty())
+            found +=
+                {"script-additions", "Automation/" + name,
+                 "Its script will fail where it uses " + used.join(", "),
+                 "Use standard JavaScript there, and create it again with --replace"};
+    }
+    return found;
+}
+
+} // namespace
+
+bool needsCheck(const QJsonObject &system)
+{
+    return system.isEmpty() || !historyOf(system).isMigrated();
+}
+
+Findings check(const Facts &facts)
+{
+    if (!needsCheck(facts.system))
+        return {};
+
+    const History history = historyOf(facts.system);
+    Findings found =
+        checkWorkloads(history, facts.objects) + checkPortsAndRoutes(history, facts.objects) +
+        checkApplications(history, facts.objects) + checkScripts(facts.scriptAdditions);
+    found.removeIf([&facts](const Finding &each) { return facts.accepted.contains(each.id()); });
+    std::ranges::stable_sort(found, {}, &Finding::id);
+    return found;
+}
+
+} // namespace qd::upgrade

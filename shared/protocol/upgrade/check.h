@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/protocol/upgrade/finding.h"
+#include "shared/protocol/upgrade/history.h"
+
+#include <QMap>
+
+/// The check before an upgrade. Pure. A client runs it while the nodes still have the previous
+/// release, and the leader runs it again before the migration.
+namespace qd::upgrade {
+
+/// A directory of the store. Each key below it is the ID of a finding that an admin has accepted.
+inline const QString kAcceptedDirectory = QStringLiteral("/_qd/upgrade/accepted");
+
+/// Of the Secrets, only the revisions of applications are needed.
+inline constexpr const char *kCheckedKinds[] = {
+    "CronJob",       "DaemonSet", "Deployment",
+    "Ingress",       "Job",       "Node",
+    "PriorityClass", "Pod",       "ReplicationController",
+    "ReplicaSet",    "Secret",    "Service",
+    "StatefulSet"};
+
+struct Facts {
+    QJsonObject system;         ///< the namespace kube-system; empty if Kubernetes is not in use
+    QList<QJsonObject> objects; ///< of kCheckedKinds
+    QMap<QString, QStringList> scriptAdditions; ///< qtAdditionsIn(), by the name of the automation
+    QSet<QString> accepted;
+};
+
+/// False once the migration has ended. A cluster without `system` has no record of that.
+bool needsCheck(const QJsonObject &system);
+
+/// What the rules of this release would hurt, without what has been accepted. Sorted by ID.
+Findings check(const Facts &facts);
+
+} // namespace qd::upgrade
