@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/docker_view/grants.h"
 
-#include "agent/cluster/control/peers.h"
 #include "agent/kube/core/system_namespace.h"
 #include "agent/kube/docker_view/engine/traefik.h"
 #include "agent/kube/kinds/ingress.h"
@@ -11,8 +10,6 @@
 
 namespace qd::kube::dockerview {
 namespace {
-
-constexpr int kVoterDeadlineMs = 5'000;
 
 struct Applicant {
     QString key; ///< NAMESPACE/NAME
@@ -102,23 +99,9 @@ effectsOf(const State &state, const QString &key, const Grants &before, const Gr
     return effects;
 }
 
-/// As the leader, an older voter would keep the ingress's routes beside Traefik's.
-Task<> requireCurrentVoters(control::NodeLookup nodes)
-{
-    for (const QString &id : control::votingPeersOf(nodes)) {
-        auto asking = control::callPeer(
-            nodes, id, api::kPodImagePorts, api::ImagePortsRequest(), kVoterDeadlineMs);
-        const auto reply = co_await asking;
-        if (!reply && reply.error().code == code::unsupported)
-            co_return fail(code::unsupported, "Upgrade the voter " + nodes.nameOf(id) + " first");
-    }
-    co_return {};
-}
-
 } // namespace
 
-Task<api::DockerView>
-changeGrant(Context context, control::NodeLookup nodes, api::DockerViewChange request)
+Task<api::DockerView> changeGrant(Context context, api::DockerViewChange request)
 {
     QD_CO_TRY(co_await context.cache.sync());
     const State &state = context.state();
@@ -142,8 +125,6 @@ changeGrant(Context context, control::NodeLookup nodes, api::DockerViewChange re
         grant->isTraefik,
         key + u' ' + describe(*grant),
         effectsOf(state, key, before, after)};
-    if (grant->isTraefik && !before[key].isTraefik)
-        QD_CO_TRY(co_await requireCurrentVoters(nodes));
     if (request.dryRun || *grant == before[key])
         co_return reply;
 

@@ -102,11 +102,9 @@ View::View(
                                        });
         call.raw()->onCancel([opening] { opening.cancel(); });
     });
-    rpc::serve(
-        agent.methods, api::kAppDockerView,
-        [this, nodes = control::NodeLookup(agent)](const auto &call) {
-            changeGrant(m_context, nodes, call.request()).spawn(&m_open, call);
-        });
+    rpc::serve(agent.methods, api::kAppDockerView, [this](const auto &call) {
+        changeGrant(m_context, call.request()).spawn(&m_open, call);
+    });
 }
 
 void View::serve(const Viewer &viewer, const http::Request &request, const http::Answer &answer)

@@ -26,7 +26,6 @@ private:
 
     Task<Table> edit(Decide change);
     Task<> checkRanges(Pool pool);
-    Task<> checkVoter(QString nodeId, QString name);
     QSet<QString> nodeAddresses(const Table &table = {}) const;
     void decide(operations::Step &step);
     Task<> replace(Table before, Table after, quint64 index);

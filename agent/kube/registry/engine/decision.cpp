@@ -257,13 +257,6 @@ check(const Inputs &in, const Versioned &as, const QJsonObject &object, const Wr
     if (kind == Kind::Service && options.requester) {
         QD_TRY(checkCapturedTraffic(in, object, *options.requester));
     }
-    if (kind == Kind::Pod && !in.current && !boolAt(object, "spec.hostUsers", true)) {
-        for (const auto &[key, node] : in.state.all(Kind::Node)) {
-            const QJsonObject runc = objectsAt(node->json, "status.runtimeHandlers").value(0);
-            if (!boolAt(runc, "features.userNamespaces")) // version 0.3 would ignore the field
-                return fail(forbiddenError(in.key, "to use hostUsers: false, upgrade " + key.name));
-        }
-    }
     QD_TRY(checkWriters(in.state, in.key, object, as.previous, options));
     dropWarningsAboutObeyedFields(in, object, findings.warnings);
     QD_TRY(kinds::checkLimitRanges(write));

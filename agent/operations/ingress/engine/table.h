@@ -116,8 +116,9 @@ struct Table {
         ipv6)
 };
 
-/// Release 0.3 ignores the options of routes. So all routes of a host with a restriction are stored
-/// in `guarded`, which it ignores too, and it sees one closed route in their place.
+/// All routes of a host with a restriction are stored in `guarded`, with one closed route in their
+/// place. Each voter compares the nodes' digests with that of its own encoding, so voters of
+/// different releases must produce the same bytes.
 QByteArray encodeTable(Table table);
 Result<Table> decodeTable(const QByteArray &stored);
 
