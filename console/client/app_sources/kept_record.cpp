@@ -10,6 +10,7 @@
 #include "shared/protocol/application/record.h"
 #include "shared/protocol/application/restrictions.h"
 #include "shared/protocol/application/settings.h"
+#include "shared/protocol/application/workloads.h"
 #include "shared/protocol/planning/history.h"
 
 namespace qd::definition {
@@ -140,6 +141,10 @@ planRemoval(Client client, deploy::Application app, deploy::Removal removal, boo
     const bool isNeeded = !restrictionsOf(draft->definition).isEmpty() ||
                           (isCompose && (!rowsOf(lasting).isEmpty() || !last.images.isEmpty()));
     // The next deployment must still find out what this one lacked.
+    Objects live;
+    std::ranges::transform(plan->changes, std::back_inserter(live), &Change::before);
+    for (QJsonObject &object : last.objects)
+        keepPublishedAddresses(object, applications::twinIn(live, object));
     Result<bool> isEarlier = isCompose && hasEarlierChoices(last.objects);
     if (*isEarlier)
         isEarlier = co_await deploy::isQuarterdeck(client);

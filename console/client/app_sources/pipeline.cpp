@@ -286,6 +286,10 @@ Task<Proposal> propose(Client client, Draft draft)
             code::badInput,
             rendered.error().text() + ". Change or remove it with qdctl app domain");
     QD_CO_TRY(rendered);
+    if (draft.last.number == 0) { // otherwise, the plan takes them from the live Services
+        for (QJsonObject &object : rendered->objects)
+            keepPublishedAddresses(object, applications::twinIn(*former, object));
+    }
     if (*isolates)
         isolate(rendered->objects, definition);
     if (draft.adjust)

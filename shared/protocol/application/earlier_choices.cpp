@@ -7,6 +7,7 @@
 #include "shared/formats/kube/docker_view.h"
 #include "shared/formats/kube/handover.h"
 #include "shared/formats/kube/isolation.h"
+#include "shared/formats/kube/published_ports.h"
 #include "shared/protocol/application/served_ports.h"
 #include "shared/protocol/application/settings.h"
 #include "shared/protocol/application/workloads.h"
@@ -116,8 +117,11 @@ QStringList internalNetworksOf(const QJsonObject &service)
 
 bool hasEarlierChoices(const Objects &former)
 {
-    return ranWithoutIsolation(former) || !routedWithoutHandover(former).isEmpty() ||
-           hostMarksOf(former).values().contains(false);
+    const auto choosesAddresses = [](const QJsonObject &each) {
+        return !annotationOf(each, kPublishedAddressesAnnotation).isEmpty();
+    };
+    return ranWithoutIsolation(former) || std::ranges::any_of(former, choosesAddresses) ||
+           !routedWithoutHandover(former).isEmpty() || hostMarksOf(former).values().contains(false);
 }
 
 QStringList keepClients(Definition &definition, const Objects &former)
@@ -184,6 +188,13 @@ QStringList changesForConsent(const Objects &former, const QList<deploy::Change>
     for (QString &each : found)
         each.prepend(u"Needs consent: ");
     return found;
+}
+
+void keepPublishedAddresses(QJsonObject &manifest, const QJsonObject &before)
+{
+    const QString addresses = annotationOf(before, kPublishedAddressesAnnotation);
+    if (!addresses.isEmpty() && annotationOf(before, deploy::kSourceAnnotation) == u"compose")
+        setEntry(manifest, "metadata.annotations", kPublishedAddressesAnnotation, addresses);
 }
 
 void clearLackedRules(QJsonObject &manifest, const QJsonObject &stored, const Objects &objects)

@@ -27,6 +27,8 @@ QStringList keepStopFirst(Definition &definition, const Objects &former);
 /// A warning for each route, shared claim and internal network that the project's files may always
 /// have named, but that it did not have.
 QStringList changesForConsent(const Objects &former, const QList<deploy::Change> &changes);
+/// Copies a Compose Service's choice of published addresses, which no Compose file records.
+void keepPublishedAddresses(QJsonObject &manifest, const QJsonObject &before);
 /// Empties the claim's kLackedRules once the application's `objects` isolate it.
 void clearLackedRules(QJsonObject &manifest, const QJsonObject &stored, const Objects &objects);
 

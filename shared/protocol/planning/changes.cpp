@@ -241,6 +241,7 @@ Task<Change> planObject(Survey *cluster, Plan *plan, QJsonObject object)
     keepRestartStamp(object, *stored);
     keepStopMark(object, *stored);
     keepWithheld(object, *stored, app);
+    definition::keepPublishedAddresses(object, *stored);
     definition::clearLackedRules(object, *stored, app.objects);
     Change change{exists ? Change::Update : Change::Create, object, *stored, object};
     if (const QString owner = ownerOf(*stored); exists && kind != u"Namespace") {
