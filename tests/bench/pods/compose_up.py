@@ -27,7 +27,7 @@ def unchanged_cpu_ms(fixture: type[KubeCase]) -> tuple[float, float]:
     service = {"image": IMAGE, "command": "sleep 9999", "restart": "always", "environment": {"A": "1"},
                "stop_grace_period": "1s"}
     file, objects = Path(fixture.cluster.dir, "compose.yaml"), Path(fixture.cluster.dir, "objects.yaml")
-    file.write_text(json.dumps({"name": "bench", "x-quarterdeck-docker-defaults": True,
+    file.write_text(json.dumps({"name": "bench", "x-quarterdeck-portable": False,
                                 "services": {f"s{number}": service for number in range(20)}}))
     objects.write_text(fixture.cluster.ctl("compose", "config", "-f", str(file)).stdout)
     apply = [tool("kubectl"), *fixture.kubectl_command("apply", "--server-side", "-f", str(objects))[1:]]

@@ -134,27 +134,16 @@ class Addresses(BothSidesCase):
         self.assertIn(f"{address} is in the cluster's own range", refused.stderr)
 
     @proves()
-    def test_a_cluster_of_release_04_keeps_its_resolver_and_its_open_secrets(self) -> None:
-        def start() -> str:
-            said = side.run("up", "-d", "--wait-timeout", "60").stderr
-            return said + side.run("exec", "-T", "app", "cat", "/run/secrets/key", "/etc/resolv.conf",
-                                   check=False).stdout
-
-        self.addCleanup(self.cluster.ctl, "cluster", "defaults", "adopt", "compose-settings")
-        self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/compose-settings-")
-        side = self.side("earlier", False)
+    def test_a_private_secret_stays_private_and_resolver_options_apply(self) -> None:
+        side = self.side("private", False)
         self.addCleanup(side.run, "down", "-v")
         app = {**BASE, "command": ["sh", "-c", IDLE], "user": "1000", "secrets": ["key"], "dns_opt": ["attempts:3"]}
         side.write({"compose.yaml": {"services": {"app": app}, "secrets": {"key": {"file": "key"}}}, "key": "sesame"})
         (side.directory / "key").chmod(0o600)
-        said = start()
-        self.assertRegex(said, "(?s)readable by all without the cluster default compose-settings.*sesame")
-        self.assertNotIn("attempts:3", said)
-        side.run("down")
-        self.cluster.ctl("cluster", "defaults", "adopt", "compose-settings")
-        said = start()
+        side.run("up", "-d", "--wait-timeout", "60")
+        said = side.run("exec", "-T", "app", "cat", "/run/secrets/key", "/etc/resolv.conf", check=False).stdout
         self.assertIn("attempts:3", said)
-        self.assertNotRegex(said, "sesame|compose-settings")
+        self.assertNotIn("sesame", said)
 
 
 if __name__ == "__main__":

@@ -142,9 +142,7 @@ class Adopt(BothSidesCase):
         self.assertEqual(self.sh(fetch), "old")
 
     @proves()
-    def test_a_taken_port_of_an_upgraded_cluster_stops_nothing(self) -> None:
-        self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/published-ports-")
-        self.addCleanup(self.kubectl, "annotate", "namespace", "kube-system", "quarterdeck/published-ports=on")
+    def test_a_taken_port_stops_nothing(self) -> None:
         self.start("clash", {**SIMPLE, "services": {"web": SIMPLE["services"]["web"] | {"ports": ["8096:80"]}}})
         self.sh("qdctl compose -p holder up")
         self.addCleanup(self.sh, "qdctl compose -p holder down")

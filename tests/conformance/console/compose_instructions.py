@@ -142,14 +142,14 @@ class Instructions(DataCase):
         self.assertIn("has not deployed it", self.cluster.ctl(*follow, "--wait", check=False).stderr)
 
     @proves()
-    def test_a_confined_user_gets_the_clusters_update_order(self) -> None:
+    def test_a_confined_user_gets_the_same_rules(self) -> None:
         invited = self.cluster.ctl("access", "invite", "maria", "--role", "operator", "--namespace", "team")
         self.write({"kubeconfig": invited.stdout})
-        self.project("team", app={**WEB, "x-quarterdeck-domains": [{"host": "team.test", "port": 80}]})
-        for choice in ("-", "=on"):
-            self.kubectl("annotate", "namespace", "kube-system", f"quarterdeck/seamless-updates{choice}")
-            self.compose("--kubeconfig", "kubeconfig", "up")
-            self.assertEqual("handover" in str(self.api.get("Deployment", "app", "team")), choice == "=on")
+        self.project("team", app={**WEB, "x-quarterdeck-domains": [{"host": "team.test", "port": 80}],
+                                  "dns_opt": ["attempts:3"], "tmpfs": ["/cache:mode=700"]})
+        self.assertNotRegex(self.compose("--kubeconfig", "kubeconfig", "up"), "ignored|not supported")
+        for part in ("handover", "attempts", "tmpfs"):
+            self.assertIn(part, str(self.api.get("Deployment", "app", "team")))
 
     @proves()
     def test_a_stopped_service_gets_a_new_volume(self) -> None:

@@ -6,6 +6,7 @@ import socket
 from pathlib import Path
 
 from compose_data import SERVER, DataCase
+from earlier_application import make_earlier
 from ingress_case import IngressCase, site
 from kube_case import HTTPD, IDLE, service, workload
 from network_namespaces import Namespace, NewNamespace, node_namespace
@@ -138,19 +139,26 @@ class Networks(IsolationCase, IngressCase):
         self.assertEqual(self.app("show", "second", *options)["reach"][0]["from"], ["team/*"])
 
     @proves()
-    def test_5_an_upgraded_cluster_adopts_it_one_application_at_a_time(self) -> None:
+    def test_5_an_application_that_was_open_keeps_its_clients(self) -> None:
         before = self.uids()
-        self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/network-isolation-")
         for name in ("shop", "blog"):
-            self.assertIn("no longer isolated", self.compose("-f", f"{name}/compose.yaml", "up"))
+            make_earlier(self, name, name)
         wait_for(lambda: "pod/shop/" not in self.cluster.ctl("network", "policy").stdout, 20, "the isolation ends")
         self.expect("app.blog", "db.shop:8080")
-        adoption = self.cluster.ctl("cluster", "defaults", "adopt", "network-isolation")
-        self.assertIn("shop/db", adoption.stdout + adoption.stderr)
         self.assertNotIn("NetworkPolicy", self.compose("-f", "shop/compose.yaml", "up", "cache"))
+
+        self.assertIn("qdctl app reset blog/blog 'client.*'", self.compose("-f", "blog/compose.yaml", "up"))
+        self.expect("db.shop", "app.blog:8080")
+        self.assertIn("shop-back becomes internal", self.compose("-f", "shop/compose.yaml", "up", status=1))
+        self.compose("-f", "shop/compose.yaml", "up", "--accept-changes")
+        self.expect("app.blog", "db.shop:8080")
+        self.expect("cache.shop", "app.blog:8080")
+        self.assertIn("*", self.reach("blog")["app"][1])
+
+        self.app("reset", "shop", "client.*")
         self.compose("-f", "shop/compose.yaml", "up")
         self.expect("gate.blog", "web:9090", "db.shop:8080")
-        self.assertEqual((self.reach("blog")["app"][0], self.uids()), ("open", before))
+        self.assertEqual(self.uids(), before)
 
 
 class OneNode(IsolationCase):
@@ -215,14 +223,51 @@ class OneNode(IsolationCase):
         self.assertNotIn("sesame", json.dumps(self.pods("db")))
 
     @proves()
-    def test_an_upgraded_cluster_hides_variables_once_it_adopts_the_default(self) -> None:
-        self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/network-isolation-")
-        self.addCleanup(self.kubectl, "annotate", "--overwrite", "ns/kube-system", "quarterdeck/network-isolation=on")
-        self.project("old", a={**SERVER, "command": ["sh", "-c", IDLE, "${PW}"]})
-        self.assertIn("Viewers can read", self.compose("up", PW="sesame"))
-        self.cluster.ctl("cluster", "defaults", "adopt", "network-isolation")
-        self.assertNotIn("Warning", self.compose("up", PW="sesame"))
-        self.assertNotIn("sesame", json.dumps(self.api.get("Deployment", "a", "old")))
+    def test_an_earlier_project_needs_consent_for_a_route_and_a_shared_volume(self) -> None:
+        volumes = {"books": {"name": "books"}}
+        self.project("holder", volumes, a={**SERVER, "volumes": ["books:/books"]})
+        self.compose("up")
+        self.project("old", a=SERVER)
+        self.compose("up")
+        make_earlier(self, "old", "old")
+        self.compose("down")
+
+        self.project("old", volumes, a={**SERVER, "volumes": ["books:/books"], "expose": [80],
+                                        "labels": ["traefik.http.routers.a.rule=Host(`old.test`)"]})
+        said = self.compose("up", "--yes", status=1)
+        for part in ("a public route for old.test", "shared with holder/books", "--accept-changes"):
+            self.assertIn(part, said)
+        self.assertEqual(self.names("Ingress") + self.names(), [])
+        self.compose("up", "--accept-changes")
+        self.assertEqual((self.names("Ingress"), self.names()), (["a-route-a"], ["books"]))
+        self.assertIn("*", self.reach("old")["a"][1])
+        self.assertNotIn("consent", self.compose("up"))
+        self.compose("down")
+
+    @proves()
+    def test_a_removed_key_is_refused_only_if_it_is_false(self) -> None:
+        for value, status in ((True, 0), (False, 1)):
+            self.write({"keyed/compose.yaml": json.dumps(
+                {"services": {"a": SERVER}, "x-quarterdeck-docker-host": value})})
+            said = self.compose("-f", "keyed/compose.yaml", "up", "--dry-run", status=status)
+            self.assertEqual("no longer supported" in said, not value)
+
+    @proves()
+    def test_a_deployment_keeps_the_settings_that_others_gave_a_service(self) -> None:
+        settings = {"quarterdeck/published-addresses": "node", "quarterdeck/load-balancer": "nodes"}
+        self.project("kept", a={**SERVER, "ports": ["8087:80"]})
+        self.compose("up")
+        self.api.patch("Service", "a-published", {"metadata": {"annotations": settings}}, "kept")
+        self.project("kept", a={**SERVER, "ports": ["8088:80"]})
+        self.compose("up")
+        self.app("rollback", "kept")
+        annotations = self.api.get("Service", "a-published", "kept")["metadata"]["annotations"]
+        self.assertLessEqual(settings.items(), annotations.items())
+        for verb in ("down", "up", "up"):
+            self.compose(verb)
+        annotations = self.api.get("Service", "a-published", "kept")["metadata"]["annotations"]
+        self.assertEqual(annotations["quarterdeck/published-addresses"], "node")
+        self.compose("down")
 
 
 class Bridge(IsolationCase):

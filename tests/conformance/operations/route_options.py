@@ -378,10 +378,6 @@ class Options(RouteCase):
             "routers.b.rule": "Host(`ask.test`)", "routers.b.middlewares": "ask",
             "middlewares.ask.forwardAuth.address": "http://web_app:8080/index.html"}.items()}
         domain = {"host": "shop.test", "port": 8080, "ssl-redirect": False, "response-headers": {"X-A": "1"}}
-        self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/docker-host-")  # as after an upgrade
-        self.assertIn("need the cluster default docker-host", up("shop", labels=labels))
-        self.assertEqual(self.kubectl("-n", "shop", "get", "ingress").stdout, "")
-        self.cluster.ctl("cluster", "defaults", "adopt", "docker-host")
         up("shop", labels=labels, **{"x-quarterdeck-domains": [domain]})
         got = self.responds(200, "label.test", "/app/", headers={**OFFICE, **login("ann")})
         self.assertEqual(got.headers["X-Frame-Options"], "DENY")

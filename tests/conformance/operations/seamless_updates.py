@@ -10,6 +10,7 @@ from concurrent.futures import Future, ThreadPoolExecutor
 
 import sample_images
 from compose_sides import BothSidesCase, Side
+from earlier_application import make_earlier
 from ingress_case import IngressCase, site
 from kube_case import manifest
 from qdtest import main, proves, time_bound, wait_for
@@ -230,16 +231,19 @@ class Updates(IngressCase, BothSidesCase):
             self.assertLess(time.monotonic() - start, 33)
 
     @proves()
-    def test_adopting_the_default_restarts_nothing(self) -> None:
-        self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/seamless-updates-")
-        try:
-            self.deploy("earlier")
-            self.assertNotIn("handover", str(self.api.get("Deployment", "web", self.name)))
-        finally:
-            adoption = self.cluster.ctl("cluster", "defaults", "adopt", "seamless-updates")
-        self.assertIn("Ingress/earlier/", adoption.stderr)
+    def test_an_earlier_service_stops_first_until_its_setting_is_reset(self) -> None:
+        def starts_first() -> bool:
+            annotations = self.api.get("Deployment", "web", self.name)["metadata"]["annotations"]
+            return '"startsFirst":true' in annotations["quarterdeck/handover"]
+
+        self.deploy("earlier")
+        make_earlier(self, "earlier", "earlier")
         before = self.pods()
+        self.assertIn("qdctl app reset earlier/earlier web.update-order", self.up())
         self.up()
+        self.assertFalse(starts_first())
+        self.cluster.ctl("app", "reset", "earlier", "web.update-order", timeout=120)
+        self.assertTrue(starts_first())
         self.assertEqual(self.pods(), before)
         self.update_and_restart()
 
@@ -273,33 +277,6 @@ class Updates(IngressCase, BothSidesCase):
         self.project.write({"compose.yaml": {"services": {"web": self.service,
                                                           "unnamed": self.service | {"ports": ["8082:80"]}}}})
         self.project.run("up", "web")
-
-    @proves()
-    def test_a_new_service_of_an_upgraded_cluster_waits_for_its_port(self) -> None:
-        holder = self.deploy("holder", labels={}, ports=["8084:80", "127.0.0.1:8085:80"])
-        successor = self.side("successor", False)
-        successor.write({"compose.yaml": {"services": {"web": self.service}}})
-        self.addCleanup(successor.run, "down")
-        self.assertEqual(successor.run("up", "--dry-run", check=False).returncode, 1)
-
-        self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/published-ports-")
-        self.addCleanup(self.kubectl, "annotate", "namespace", "kube-system", "quarterdeck/published-ports=on")
-        self.deploy("running", labels={})
-        self.assert_refused("8084/TCP is in use", ports=["8084:80"])
-        self.project.write({"compose.yaml": {"services": {"web": self.service | {"deploy": {"replicas": 2}},
-                                                          "added": self.service | {"ports": ["8084:80"]}}}})
-        self.assertRegex(self.project.run("up", "--dry-run").stderr, "Warning: .*8084/TCP is in use")
-        rival = self.side("rival", False)
-        rival.write({"compose.yaml": {"services": {"web": self.service | {"ports": ["8084:80"]}}}})
-        self.assertIn("holder/web-published has the same port",
-                      rival.run("up", "--wait-timeout", "10", check=False).stderr)
-        rival.run("down")
-        with ThreadPoolExecutor() as pool:
-            deployment = pool.submit(successor.run, "up", "--wait-timeout", "120")
-            wait_for(lambda: deployment.done() or self.api.list("Pod", "successor"), 30, "the waiting pod")
-            holder.run("down")
-        for port in (8084, 8085):
-            self.assertRegex(deployment.result().stderr, f"Warning: .*{port}/TCP is in use")
 
 
 if __name__ == "__main__":

@@ -314,7 +314,8 @@ private Q_SLOTS:
             {"volumes: ['../d:/d']", "subPath:project/_parent/d}"},
             {"volumes: ['/srv:/d:ro', /data]", "quarterdeck/pinned:true"},
             {"volumes: ['/etc/localtime:/t:ro', /data]",
-             "kind:PersistentVolumeClaim,metadata:{annotations:{quarterdeck/docker-defaults:on},"},
+             "kind:PersistentVolumeClaim,metadata:{annotations:{quarterdeck/docker-defaults:on,"
+             "quarterdeck/full-hostnames:true},"},
             {"x-quarterdeck-node: n", "nodeSelector:{kubernetes.io/hostname:n}"},
             {"expose: [1]", "restart:on-failure"},
             {"ports: [1]", "restart:always"},
@@ -401,8 +402,8 @@ private Q_SLOTS:
             const QByteArray literal = kube::toCompactJson(
                 {{"command", QJsonArray{QString(text).replace("$", "$$"), "${A}-$A"}}});
             const auto project = convertTree(
-                {{"compose.yaml", serviceWith("<<: " + literal)}, {".env", "A=\"" + quoted + "\""}},
-                {.isolates = true});
+                {{"compose.yaml", serviceWith("<<: " + literal)},
+                 {".env", "A=\"" + quoted + "\""}});
             QCOMPARE(problemsOf(project), "");
             const auto containers =
                 kube::objectsAt(project->objects.last(), "spec.template.spec.containers");

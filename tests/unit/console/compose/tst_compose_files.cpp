@@ -52,7 +52,7 @@ private Q_SLOTS:
         QCOMPARE(environmentFrom("A='\\a\\0101\\\\\\''")["A"], "\\a\\0101\\\\'");
     }
 
-    void aClusterOfRelease04KeepsItsPasswords()
+    void everyEnvFileIsReadAsByDocker()
     {
         const QByteArray settings =
             "environment: {A: $A}\n    env_file: [b.env, {path: c.env, format: raw}]\n"
@@ -63,21 +63,12 @@ private Q_SLOTS:
             {"c.env", "C='c'"},
             {"lib/.env", R"(D="\0104")"},
             {"lib/d.yml", "services: {d: {image: i, environment: [D]}}"}};
-        const auto check = [&](bool hasDefault, const QByteArray &choice, bool isNew) {
-            const auto project =
-                projectWith(settings + choice, tree, {.obeysSettings = hasDefault});
-            QVERIFY2(project, qPrintable(outcomeOf(project)));
-            const QStringList values =
-                kube::stringMapAt(project->model, "services.a.environment").values() +
-                kube::stringMapAt(project->model, "services.d.environment").values();
-            QCOMPARE(values.join(u' '), isNew ? "A B 'c' D" : R"(\0101 \0102 c \0104)");
-            QCOMPARE(outcomeOf(project).contains("default compose-settings"), !isNew);
-        };
-        for (const bool hasDefault : {false, true}) {
-            check(hasDefault, "", hasDefault);
-            check(hasDefault, "x-quarterdeck-compose-settings: true", true);
-            check(hasDefault, "x-quarterdeck-compose-settings: false", false);
-        }
+        const auto project = projectWith(settings, tree);
+        QVERIFY2(project, qPrintable(outcomeOf(project)));
+        const QStringList values =
+            kube::stringMapAt(project->model, "services.a.environment").values() +
+            kube::stringMapAt(project->model, "services.d.environment").values();
+        QCOMPARE(values.join(u' '), "A B 'c' D");
     }
 
     void aRawEnvFileKeepsEveryCharacter()

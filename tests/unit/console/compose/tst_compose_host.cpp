@@ -12,12 +12,12 @@ using compose::StoredClaim;
 namespace {
 
 /// The error, or else the warnings and the objects without quotes, for the service `a` in /shop.
-QString outcomeOn(const Host &host, const QByteArray &settings, bool isolates = false)
+QString outcomeOn(const Host &host, const QByteArray &settings, bool isPortable = false)
 {
     const auto project = test::convertTree(
         {{"compose.yaml", "services:\n  a:\n    image: i\n    " + settings + '\n'},
          {".env", "PW=open sesame"}},
-        {.transfers = true, .host = std::make_shared<Host>(host), .isolates = isolates});
+        {.transfers = true, .isPortable = isPortable, .host = std::make_shared<Host>(host)});
     if (!project)
         return "error " + project.error().text();
     QString text;
@@ -59,8 +59,9 @@ private Q_SLOTS:
         expectParts(outcomeOn({}, file), {"volume-name:books", "!warning"});
         expectParts(outcomeOn({{other}}, file), {"shared-from:one/books"});
         expectParts(outcomeOn({{{"one", "books", "one"}}}, file), {"!shared-from", "!error"});
-        for (const Host &host : {Host{{other, {"shop", "books"}}}, Host{{other}, {}, false}})
-            expectParts(outcomeOn(host, file), {"one/books has a separate copy", "!shared-from"});
+        const QStringList separate{"one/books has a separate copy", "!shared-from"};
+        expectParts(outcomeOn({{other, {"shop", "books"}}}, file), separate);
+        expectParts(outcomeOn({{other}}, file, true), separate);
         const StoredClaim link{.ns = "shop", .name = "books", .holder = "two/books"};
         expectParts(outcomeOn({{other, link}}, file), {"shared-from:two/books", "!warning"});
         const StoredClaim apart{.ns = "shop", .name = "w", .node = "n2"};
@@ -102,9 +103,9 @@ private Q_SLOTS:
     {
         const QByteArray file = "ports: ['81:80']\nnetworks: {default: {internal: true}}";
         expectParts(
-            outcomeOn({}, file, true),
+            outcomeOn({}, file),
             {"internal-networks:shop-default", "Not published", "!LoadBalancer", "!not supported"});
-        expectParts(outcomeOn({}, file), {"internal is not supported", "LoadBalancer"});
+        expectParts(outcomeOn({}, file, true), {"internal is not supported", "LoadBalancer"});
     }
 
     void aVariableIsInNoWorkload()
@@ -114,17 +115,16 @@ private Q_SLOTS:
               "labels: [traefik.enable=false, traefik.http.middlewares.m.basicAuth.users=a:sesame]",
               "labels: {quarterdeck/backup-before: dump $PW}", "healthcheck: {test: ask $PW}",
               "healthcheck: {test: [CMD, ask, $PW]}"})
-            expectParts(outcomeOn({}, setting, true), {"!sesame", "!error", "!warning"});
+            expectParts(outcomeOn({}, setting), {"!sesame", "!error", "!warning"});
         expectParts(
-            outcomeOn({}, "command: run ${N:-4} '$PW'", true),
-            {"args:[run,4,$(QUARTERDECK_WORD_0)]"});
+            outcomeOn({}, "command: run ${N:-4} '$PW'"), {"args:[run,4,$(QUARTERDECK_WORD_0)]"});
         expectParts(
-            outcomeOn({}, "command: echo $$PW $COMPOSE_PROJECT_NAME", true),
-            {"args:[echo,$PW,shop]"});
+            outcomeOn({}, "command: echo $$PW $COMPOSE_PROJECT_NAME"), {"args:[echo,$PW,shop]"});
         for (const char *setting :
              {"labels: [example.org/a=$PW]", "labels: [a=$PW]", "command: [$PW]",
               "healthcheck: {test: [CMD, ask, $PW]}"})
-            expectParts(outcomeOn({}, setting), {"warning Viewers can read", "sesame", "!WORD"});
+            expectParts(
+                outcomeOn({}, setting, true), {"warning Viewers can read", "sesame", "!WORD"});
     }
 
     void aDirectoryNeverChangesItsPlace()
@@ -172,7 +172,7 @@ private Q_SLOTS:
 
     void aSettingWorksOrStopsTheDeployment()
     {
-        Host host{.nodes = {{"amd64", 2}}};
+        const Host host{.nodes = {{"amd64", 2}}};
         const QMap<QByteArray, QString> working{
             {"platform: linux/x86_64", "kubernetes.io/arch:amd64"},
             {"gpus: all", "nvidia.com/gpu:2"},
@@ -194,10 +194,8 @@ private Q_SLOTS:
               "ports: ['7000-7002:80']\n    scale: 2",
               "network_mode: bridge\n    networks: [n]\nnetworks: {n: }",
               "volumes: [v:/v]\nvolumes: {v: {external: true}}"}) {
-            for (const bool isAdopted : {true, false}) {
-                host.isAdopted = host.obeysSettings = isAdopted;
-                expectParts(outcomeOn(host, settings), {isAdopted ? "error compose" : "warning"});
-            }
+            expectParts(outcomeOn(host, settings), {"error compose"});
+            expectParts(outcomeOn(host, settings, true), {"warning", "!error compose"});
         }
     }
 
@@ -240,32 +238,22 @@ private Q_SLOTS:
         QCOMPARE(outcomeOn({}, fixed + other + "networks: [n]" + net).count(listed), 2);
         QCOMPARE(outcomeOn({}, fixed + other + "networks: [default]" + net).count(listed), 1);
         expectParts(
-            outcomeOn(
-                {.isAdopted = false, .obeysSettings = false}, "dns: 10.0.0.2\n    " + fixed + net),
+            outcomeOn({}, "dns: 10.0.0.2\n    " + fixed + net, true),
             {"dns is ignored", "ipv4_address is ignored", u'!' + guard});
     }
 
-    void aClusterOfRelease04KeepsWhatItRan()
+    void aFileChoosesWhetherItsObjectsArePortable()
     {
-        const Host earlier{.obeysSettings = false};
-        const QByteArray adopted = "\nx-quarterdeck-compose-settings: true";
-        const QString advice = "without the cluster default compose-settings";
-        const QMap<QByteArray, QString> cases{
-            {"dns: 172.20.0.2", "nameServers"},
-            {"dns: pihole", "error"},
-            {"dns_search: lan", "searches"},
-            {"dns_opt: use-vc", "error"},
-            {"ports: ['7000-7002:80']\n    scale: 2", "error"},
-            {"network_mode: host\n    networks: [n]\nnetworks: {n: }", "error"},
-            {"build: {secrets: [absent]}", "error"},
-            {"env_file: [{path: .env, format: ini}]", "error"}};
-        for (const auto &[settings, effect] : cases.asKeyValueRange()) {
-            expectParts(outcomeOn(earlier, settings), {advice, u'!' + effect, "!error"});
-            expectParts(outcomeOn(earlier, settings + adopted), {effect, u'!' + advice});
-        }
-        expectParts(
-            outcomeOn(earlier, "dns: 10.0.0.2\n    networks: {default: {ipv4_address: 10.0.0.2}}"),
-            {"nameServers", "fixedAddresses", "!warning"});
+        const QByteArray file = "ulimits: {core: 0}\nx-quarterdeck-portable: ";
+        expectParts(outcomeOn({}, file + "false", true), {"docker-host:on", "!warning"});
+        expectParts(outcomeOn({}, file + "true"), {"ulimits is not supported", "!docker-host"});
+    }
+
+    void anInvalidSettingIsAnError()
+    {
+        for (const char *settings :
+             {"dns_opt: use-vc", "network_mode: host\n    networks: [n]\nnetworks: {n: }"})
+            expectParts(outcomeOn({}, settings), {"error compose"});
     }
 
     void aTraefikOfAnInactiveProfileKeepsItsHosts()

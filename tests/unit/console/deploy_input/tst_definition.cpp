@@ -51,6 +51,11 @@ struct Shop {
             files(QString::number(history.size()), {{"compose.yaml", text}}, secret);
         input.setBy = setter::kGit;
         input.source = {.origin = origin::kGit};
+        input.files.info = [info = input.files.info](const QString &path) {
+            compose::FileInfo file = info(path);
+            file.mode = -1; // Git has no owners
+            return file;
+        };
         return input;
     }
     Draft open() const
@@ -310,10 +315,10 @@ private Q_SLOTS:
         for (const bool wasOpen : {false, true}) {
             Shop shop;
             const QString text = kWeb + "    secrets: [s]\nsecrets: {s: {file: key}}\n"
-                                        "x-quarterdeck-compose-settings: ${NEW:-false}";
+                                        "x-quarterdeck-portable: ${OPEN:-true}";
             const StringMap files{{"compose.yaml", text}, {"key", "k"}};
             QVERIFY(!wasOpen || shop.up(shop.files("a", files)));
-            const ComposeInput input = shop.files("a", files, {{"NEW", "true"}});
+            const ComposeInput input = shop.files("a", files, {{"OPEN", "false"}});
             QVERIFY(QFile::setPermissions(shop.root.filePath("a/key"), QFile::ReadOwner));
             QVERIFY(shop.up(input) && shop.edit());
             QCOMPARE(

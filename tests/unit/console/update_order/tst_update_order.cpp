@@ -33,10 +33,10 @@ Application routedApplication(const QByteArray &podFields = {})
 }
 
 /// The handover, followed by the warnings.
-QString choose(Application &app, const QString &asked, bool isAdopted)
+QString choose(Application &app, const QString &asked)
 {
-    kube::setEntry(app.objects[0], "metadata.annotations", kUpdateOrderAnnotation, asked);
-    const auto warnings = chooseUpdateOrders(app, {isAdopted});
+    kube::setEntry(app.objects[0], "metadata.annotations", kube::kUpdateOrderAnnotation, asked);
+    const auto warnings = chooseUpdateOrders(app, {});
     if (!warnings)
         return warnings.error().text();
     const auto handover = kube::handoverOf(app.objects[0]);
@@ -54,25 +54,23 @@ private Q_SLOTS:
     void theOrderFollowsTheRequestAndThenTheDefault()
     {
         Application app = routedApplication();
-        QCOMPARE(choose(app, "", true), "start 81");
-        QCOMPARE(choose(app, "", false), "none");
-        QCOMPARE(choose(app, "stop-first", true), "stop 81");
-        QVERIFY(choose(app, "first", true).startsWith("Invalid update order of web"));
+        QCOMPARE(choose(app, ""), "start 81");
+        QCOMPARE(choose(app, "stop-first"), "stop 81");
+        QVERIFY(choose(app, "first").startsWith("Invalid update order of web"));
         kube::setEntry(app.objects.last(), "metadata.annotations", "quarterdeck/redirect", "a");
-        QCOMPARE(choose(app, "", true), "none");
+        QCOMPARE(choose(app, ""), "none");
         app.objects.removeLast();
-        QCOMPARE(choose(app, "start-first", false), "start 81");
-        QCOMPARE(choose(app, "", true), "none");
+        QCOMPARE(choose(app, "start-first"), "start 81");
+        QCOMPARE(choose(app, ""), "none");
         app.objects.removeLast();
-        QVERIFY(choose(app, "start-first", true).contains("no health check and no port"));
+        QVERIFY(choose(app, "start-first").contains("no health check and no port"));
     }
 
-    void earlierApplicationsAndManifestsStayAsTheyAre()
+    void manifestsStayAsTheyAre()
     {
         Application app = routedApplication();
-        QVERIFY(chooseUpdateOrders(app, {false}));
         app.source = "manifests";
-        QVERIFY(chooseUpdateOrders(app, {true}));
+        QVERIFY(chooseUpdateOrders(app, {}));
         QCOMPARE(app.objects, routedApplication().objects);
     }
 
@@ -90,13 +88,13 @@ private Q_SLOTS:
                  "'containers':[{'resources':{'limits':{'a.test/gpu':'1'}}}]",
                  "'containers':[{}],'volumes':[{'name':'0-device-0-rw'}]"}) {
             Application app = routedApplication(fields);
-            QCOMPARE(choose(app, "", true), "stop 81");
-            QVERIFY(choose(app, "start-first", true).startsWith("stop 81The service web cannot"));
+            QCOMPARE(choose(app, ""), "stop 81");
+            QVERIFY(choose(app, "start-first").startsWith("stop 81The service web cannot"));
         }
         for (const QByteArray &fields :
              {mounting("persistentVolumeClaim", "true"), mounting("emptyDir", "false")}) {
             Application app = routedApplication(fields);
-            QCOMPARE(choose(app, "", true), "start 81");
+            QCOMPARE(choose(app, ""), "start 81");
         }
     }
 
@@ -106,7 +104,7 @@ private Q_SLOTS:
         kube::setEntry(
             app.objects.emplaceBack(), "spec.template.metadata.annotations",
             kube::composepod::kOptions, "{\"networkOf\":\"web\"}");
-        QCOMPARE(choose(app, "", true), "stop 0");
+        QCOMPARE(choose(app, ""), "stop 0");
     }
 
     void theAnnotationKeepsItsFormat()
