@@ -49,7 +49,8 @@ class Writing(Case):
 
     def test_this_releases_minimum_is_the_oldest_that_the_programs_work_with(self) -> None:
         version, = re.findall(r"project\(Quarterdeck VERSION (\S+)", Path(SOURCE, "CMakeLists.txt").read_text())
-        (major, minor), = re.findall(r"kOldestRelease\{(\d+), (\d+)\}", Path(SOURCE, "shared/base/release.h").read_text())
+        header = Path(SOURCE, "shared/base/release.h").read_text()
+        (major, minor), = re.findall(r"kOldestRelease\{(\d+), (\d+)\}", header)
         entry = json.loads(Path(SOURCE, "packaging/releases.json").read_text())[version]
         self.assertEqual(entry["minimumVersion"], f"{major}.{minor}.0")
 

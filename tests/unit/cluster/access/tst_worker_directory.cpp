@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/cluster/control/admission.h"
 #include "agent/cluster/control/worker_directory.h"
+#include "shared/base/release.h"
 #include "tests/support/proof.h"
 #include "tests/support/single_store.h"
 
@@ -81,6 +83,16 @@ private Q_SLOTS:
             QCOMPARE(fixture.directory.members().size(), 2);
             QCOMPARE(fixture.directory.members().last().worker, learner);
         }
+    }
+
+    void aNodeThatNamesNoReleaseCannotJoin()
+    {
+        rpc::Caller newcomer;
+        const auto refused = requireJoinableRelease(newcomer);
+        QVERIFY(!refused);
+        QCOMPARE(refused.error().code, code::unsupported);
+        newcomer.release = thisRelease();
+        QVERIFY(requireJoinableRelease(newcomer));
     }
 };
 

@@ -2,9 +2,12 @@
 #include "agent/cluster/config/config.h"
 #include "agent/network/firewall/chain.h"
 #include "agent/node/firewall/advice.h"
+#include "agent/node/firewall/host.h"
+#include "shared/os/replace_file.h"
 #include "tests/support/proof.h"
 
 #include <QRandomGenerator>
+#include <QTemporaryDir>
 
 using namespace qd;
 using namespace qd::firewall;
@@ -120,6 +123,39 @@ private Q_SLOTS:
               "nft insert rule inet own in udp dport 51871-51872 accept"})
             QVERIFY2(all.contains(expected), expected);
         QVERIFY(all.filter("2380").isEmpty() && all.filter("8472").isEmpty());
+    }
+
+    void anUpgradedNodeKeepsWhatItAdmitted()
+    {
+        const QList<std::pair<QStringList, Admission>> cases{
+            {{}, Admission::Mesh},
+            {{"firewall-admits-nodes"}, Admission::Nodes},
+            {{"firewall-admits-nodes", "firewall-admits-anyone"}, Admission::Anyone}};
+        for (const auto &[files, expected] : cases) {
+            const QTemporaryDir state;
+            node::Config config;
+            config.paths.state = state.path();
+            for (const QString &file : files)
+                QVERIFY(replaceFile(state.filePath(file), {}));
+            QCOMPARE(admissionOf(config), expected);
+            QVERIFY(storeAdmission(config, Admission::Anyone));
+            QCOMPARE(admissionOf(config), expected);
+        }
+    }
+
+    void aNewNodeTakesItsClustersLimitOnce()
+    {
+        const QTemporaryDir state;
+        node::Config config;
+        config.paths.state = state.path();
+        QVERIFY(storeAdmissionOfNewNode(config));
+        QCOMPARE(admissionOf(config), Admission::Anyone);
+
+        QVERIFY(storeAdmission(config, Admission::Nodes));
+        QVERIFY(storeAdmission(config, Admission::Anyone));
+        QCOMPARE(admissionOf(config), Admission::Nodes);
+        config.openFirewall = "on";
+        QCOMPARE(admissionOf(config), Admission::Anyone);
     }
 };
 

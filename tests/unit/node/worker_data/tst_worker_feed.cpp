@@ -276,7 +276,7 @@ private Q_SLOTS:
             store.put("/skydns/" + QString::number(i), QByteArray(2'000, 'v'));
         QTRY_VERIFY_WITH_TIMEOUT(worker.remote.isConnected(), kPatienceMs);
         const qint64 before = heapBytes();
-        std::array<Listener, 3> listeners{{{worker, 1}, {worker, 1}, {worker, 1}}};
+        std::array<Listener, 3> listeners{Listener(worker), Listener(worker), Listener(worker)};
         for (Listener &each : listeners) {
             QTRY_VERIFY_WITH_TIMEOUT(each.payloads.contains(Type::Snapshot), kPatienceMs);
             each.payloads.clear();

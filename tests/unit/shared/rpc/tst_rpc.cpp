@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/base/release.h"
 #include "shared/net/rpc/join_client.h"
 #include "shared/protocol/model/node.h"
 #include "tests/support/heap.h"
@@ -97,6 +98,8 @@ private Q_SLOTS:
         const auto line = dialled(m_cluster.target(*server, me), this);
         QVERIFY(line.has_value());
         QCOMPARE(line->welcome.value(QLatin1String("role")).toString(), QStringLiteral("operator"));
+        QCOMPARE(
+            line->welcome.value(QLatin1String("release")).toString(), thisRelease().toString());
         const QCborMap params{{QStringLiteral("a"), 1}};
         QCOMPARE(*ask(*line->connection, QStringLiteral("echo"), params), params);
         QCOMPARE(ask(*line->connection, QStringLiteral("nothing")).error().code, code::notFound);
