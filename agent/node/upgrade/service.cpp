@@ -45,8 +45,10 @@ std::vector<kube::ObjectPtr> checkedObjects(const kube::State &state)
 std::vector<kube::ObjectPtr> unmigratedObjects(const kube::State &state, const History &history)
 {
     std::vector<kube::ObjectPtr> objects = checkedObjects(state);
-    for (const auto &[key, volume] : state.all(kube::findResource("PersistentVolume")->kind))
-        objects.push_back(volume);
+    for (const char *name : {"PersistentVolume", "PersistentVolumeClaim"}) {
+        for (const auto &[key, object] : state.all(kube::findResource(name)->kind))
+            objects.push_back(object);
+    }
     std::erase_if(objects, [&history](const kube::ObjectPtr &object) {
         const QJsonObject stored = object->json;
         return migrated(history, stored) == stored;

@@ -69,4 +69,11 @@ void recordMigration(QJsonObject &system, const History &history)
     kube::setEntry(system, "metadata.annotations", kMigrationAnnotation, record.join(u' '));
 }
 
+void keepRecord(const QJsonObject &current, QJsonObject &next)
+{
+    const QString record = kube::annotationOf(current, kMigrationAnnotation);
+    if (!record.isEmpty() && kube::annotationOf(next, kMigrationAnnotation).isEmpty())
+        kube::setEntry(next, "metadata.annotations", kMigrationAnnotation, record);
+}
+
 } // namespace qd::upgrade

@@ -46,5 +46,7 @@ History historyOf(const QJsonObject &system);
 
 /// Replaces the switches with the migration's record.
 void recordMigration(QJsonObject &system, const History &history);
+/// For an update of kube-system that omits the record.
+void keepRecord(const QJsonObject &current, QJsonObject &next);
 
 } // namespace qd::upgrade

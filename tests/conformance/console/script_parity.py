@@ -14,6 +14,7 @@ WITHOUT_CALL = {
     "compose build, compose adopt": "they run programs on this computer, which no permission allows",
     "compose cp, compose replaced": "they copy between this computer and a volume; exec reads and writes files",
     "compose config, compose create, compose pull": "they are parts of compose.up, whose plan shows the result",
+    "upgrade": "provision.upgrade runs the check, and a person decides on its findings",
     "pod rolling-update": "it is for ReplicationControllers; kube.apply rolls out a Deployment",
 }
 # The commands whose call has another name. A call is HEADING.NAME in script-calls.md, without "cluster.".
@@ -24,7 +25,7 @@ address pool list: api.address.listPools; alert list: alerts; alert forget: api.
 alert receiver list: api.alert.status; alert silence list: silences; app domain: apps.domain
 automation logs: api.automation.history; backup target: api.backup.setTarget; backup get: api.backup.readFile
 backup drill list: api.backup.drills; certificate ca: api.certificate.issuer; cluster create: provision.create
-cluster restore: provision.restore; cluster defaults list: api.defaults.list; cluster defaults adopt: api.defaults.adopt
+cluster restore: provision.restore
 compose down: apps.remove; compose kill: Pod.remove; compose rm: Pod.remove; compose ps: Application.pods
 compose images: apps.show; compose volumes: Application.volumes; compose port: apps.show; compose ls: apps.list
 container rm: Container.remove; fleet: api.fleet.write; image rm: api.image.remove; image logout: api.image.login

@@ -73,19 +73,9 @@ class Defaults(BothSidesCase):
         self.assertLess({ALG, INTERRUPTS, "Seccomp:\t0", "writable /sys", "writable /proc/sys"}, ours["privileged"])
 
     @proves()
-    def test_an_upgraded_cluster_adopts_it(self) -> None:
-        def opened() -> set[str]:
-            run = self.cluster.ctl("container", "run", "--rm", "--runtime", "native", "probe", "sh", "-ec", PROBES)
-            return allowed_in(run.stdout) & {ALG, VSOCK, INTERRUPTS}
-        self.assertEqual(opened(), set())
-        self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/container-confinement-")
-        wait_for(lambda: len(opened()) == 3, 10, "the earlier rules")
-        self.api.create(pod("earlier", container(image="probe")))
-        self.wait_ready("earlier")
-        adoption = self.cluster.ctl("cluster", "defaults", "adopt", "container-confinement")
-        self.assertIn("Pod/default/earlier", adoption.stderr)
-        wait_for(lambda: not opened(), 10, "Docker's rules")
-        self.assertIn(ALG, self.kubectl("exec", "earlier", "--", "/probe").stdout)
+    def test_a_native_container_is_confined(self) -> None:
+        run = self.cluster.ctl("container", "run", "--rm", "--runtime", "native", "probe", "sh", "-ec", PROBES)
+        self.assertEqual(allowed_in(run.stdout) & {ALG, VSOCK, INTERRUPTS}, set())
 
 
 class UserNamespaces(KubeCase):

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from control_client import ControlClient
 from kube_case import IDLE, PATCH_TYPES, KubeCase, container, manifest, path_of, pod, service
+from pending_upgrade import begin_upgrade, end_upgrade
 from qdtest import main, proves, wait_for
 
 NODES = ("node-1", "node-2")
@@ -217,15 +218,15 @@ class Endpoints(KubeCase):
                           worker.call("worker.kubeletCertificate", {"nodeName": "node-1"})["error"]["message"])
 
     @proves()
-    def test_an_upgraded_cluster_leaves_the_kubelets_port_to_workloads(self):
-        for value in (None, "on"):
-            self.api.patch("Namespace", "kube-system",
-                           {"metadata": {"annotations": {"quarterdeck/standard-kubelet-port": value}}})
+    def test_the_kubelets_port_is_left_to_workloads_until_the_migration(self):
+        for step, value in ((lambda: begin_upgrade(self, "standard-kubelet-port"), False),
+                            (lambda: end_upgrade(self), True)):
+            step()
             for number, node in enumerate(NODES, 1):
                 self.wait_object("Node", node, lambda each: (
                     port := each["status"]["daemonEndpoints"]["kubeletEndpoint"]["Port"]
-                ) and (port == 10250) == bool(value))
-                self.assertEqual(":10250 " in self.cluster.in_node(number, "ss", "-ltn").stdout, bool(value))
+                ) and (port == 10250) == value)
+                self.assertEqual(":10250 " in self.cluster.in_node(number, "ss", "-ltn").stdout, value)
 
     @proves()
     def test_the_proxy_rewrites_links(self):

@@ -20,6 +20,7 @@ from device_plugin import DIRECTORY, DevicePlugin
 from grpc_mock import Connection, Message, Status, encode
 from kube_case import HTTPD, KubeCase, container, is_ready, manifest, pod, workload
 from local_cluster import NODE_TOOLS
+from pending_upgrade import begin_upgrade, end_upgrade, findings
 from qdtest import FULL, main, proves, wait_for
 
 DATA = [{"name": "data", "mountPath": "/data"}]
@@ -92,9 +93,6 @@ class KubeletCase(KubeCase):
         plugin.register(self.root)
         self.wait_supply(plugin.resource, len(plugin.health), len(plugin.health))
         return plugin
-
-    def switch(self, name: str, value: str | None) -> None:
-        self.api.patch("Namespace", "kube-system", {"metadata": {"annotations": {f"quarterdeck/{name}": value}}})
 
 
 class Kubelet(KubeletCase):
@@ -261,14 +259,14 @@ class Kubelet(KubeletCase):
 
 class Slow(KubeletCase):
     @proves("KUBE28")
-    def test_disk_limits_evict_once_they_are_switched_on(self) -> None:
-        self.switch("ephemeral-storage-limits", None)
+    def test_disk_limits_evict_only_after_the_migration(self) -> None:
+        begin_upgrade(self)
         volumes = [{"name": "data", "emptyDir": {"sizeLimit": "2Mi"}}]
         for name, path, size in (("modest", "/data/f", 1), ("volume", "/data/f", 3), ("layer", "/f", 5)):
             self.start(name, using("ephemeral-storage", "4Mi", volumeMounts=DATA), volumes=volumes)
             self.in_pod(name, f"dd if=/dev/urandom of={path} bs=1M count={size}")
-        self.wait_event("layer", "Disk limits are off in this cluster")
-        self.switch("ephemeral-storage-limits", "on")
+        self.assertIn("disk-limits:Pod/default/layer", findings(self))
+        end_upgrade(self)
         for name, text in (("volume", '"data" exceeds the limit "2Mi"'), ("layer", "total limit of containers 4Mi")):
             status = self.wait_phase(name, "Failed", seconds=60)["status"]
             self.assertEqual(status["reason"], "Evicted")
@@ -334,15 +332,15 @@ class Slow(KubeletCase):
 
     @proves()
     def test_pods_return_after_a_reboot_with_their_devices(self) -> None:
-        self.switch("node-admission", None)
         self.on_node("mkdir /var/lib/snd; mknod /var/lib/snd/pcm c 1 5")
         plugin = self.plug_in(DevicePlugin("sound", "ab", lambda ids: encode(
             variable("ID", ids[0]), (3, encode((1, "/dev/snd"), (2, "/var/lib/snd"), (3, "rw"))))))
         plugin.report(b="Unhealthy")
         self.wait_supply(plugin.resource, 2, 1)
+        self.kubectl("label", "node", f"node-{NUMBER}", "disk=none")
         self.start("player", using(plugin.resource), nodeSelector={"disk": "none"},
                    initContainers=[using(plugin.resource, name="init", script="test -c /dev/snd/pcm")])
-        self.switch("node-admission", "on")
+        self.kubectl("label", "node", f"node-{NUMBER}", "disk-")  # it would not be admitted again
         self.cluster.crash(NUMBER)
         self.cluster.start_node(NUMBER)
         self.wait_event("player", "the plug-in has not registered")

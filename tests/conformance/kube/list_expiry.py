@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A paged list expires with time on a quiet cluster, but only with the default list-expiry."""
+"""A paged list expires with time on a quiet cluster."""
 import time
 
 from kube_case import KubeCase, manifest, path_of
@@ -31,9 +31,6 @@ class ListExpiry(KubeCase):
 
         with self.api.watch("ConfigMap", labelSelector="paged", resourceVersion=first["resourceVersion"]) as watch:
             self.assertEqual(next(watch)["type"], "ADDED", "a watch still resumes")
-        # As in an upgraded cluster.
-        self.api.patch("Namespace", "kube-system", {"metadata": {"annotations": {"quarterdeck/list-expiry": None}}})
-        self.assertEqual(self.page(first["continue"]).code, 200)
 
 
 if __name__ == "__main__":

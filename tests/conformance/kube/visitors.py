@@ -14,6 +14,7 @@ from ingress_case import NETWORKING, IngressCase, site
 from kube_case import IDLE, IMAGE, container, path_of, pod, service
 from kube_services import REFUSED, TIMED_OUT, exchange, namespace_of, serve
 from network_namespaces import NewNamespace, node_namespace
+from pending_upgrade import begin_upgrade, end_upgrade, findings
 from qdtest import main, proves, time_bound, wait_for
 from web_sites import browse, family_of, serve_http
 
@@ -161,16 +162,27 @@ class Visitors(IngressCase):
 
     @proves()
     def test_7_an_upgraded_cluster_opens_nothing_new(self) -> None:
-        self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/published-ports-")
-        for target in ((PUBLIC4, 8081), (PUBLIC6, 8081), (PUBLIC6, 30081), (PUBLIC6, 80)):
-            self.expect(REFUSED[0], 1, *target)
-        self.assertIn("mail server", self.up("8081:8080", "25:8080", "30081:8080").stderr)
-        node_port = self.api.get("Service", "web-published", "shop")["spec"]["ports"][0]["nodePort"]
+        def expect_no_new_address() -> None:
+            for target in ((PUBLIC4, 8081), (PUBLIC6, 8081), (PUBLIC6, 30081)):
+                self.expect(REFUSED[0], 1, *target)
+        node_port = 30555
+        as_stored_by_release = [{"op": "add", "path": "/spec/ports/0/nodePort", "value": node_port}]
+        self.api.patch("Service", "web-published", as_stored_by_release, "shop", patch_type="json")
+        begin_upgrade(self, "published-ports")
+        expect_no_new_address()
         self.expect("web", 1, PUBLIC4, node_port)
-        self.assertIn("web-published", self.cluster.ctl("cluster", "defaults", "list", "--json").stdout)
-        self.cluster.ctl("cluster", "defaults", "adopt", "published-ports")
+        self.assertIn("node-ports:Service/shop/web-published", findings(self))
+
+        end_upgrade(self)
         self.expect(REFUSED[0], 1, PUBLIC4, node_port)
+        self.assertIn("mail server", self.up("8081:8080", "25:8080", "30081:8080").stderr)
+        expect_no_new_address()
+        self.kubectl("annotate", "-n", "shop", "service", "--all", "--overwrite", "quarterdeck/published-addresses=all")
         self.expect("web", 1, PUBLIC6, 30081)
+
+        self.cluster.ctl("ingress", "enable", "--ipv6", "off")
+        self.expect(REFUSED[0], 1, PUBLIC6, 80)
+        self.cluster.ctl("ingress", "enable", "--ipv6", "on")
         wait_for(lambda: browse(self.visitors[1], PUBLIC6, "site.test"), 30, "the route has IPv6")
 
     @proves()

@@ -56,7 +56,7 @@ class Upgraded(VisitorCase):
         node.init("--address", address).start().pair(address)
         node.host.sh(f"ip address add {second}/24 dev eth0")
         self.publish()
-        self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/published-ports-")
+        self.kubectl("annotate", "service", "web", "quarterdeck/published-addresses=node")
         node.ctl("mesh", "enable")
         self.expect(lambda: not self.status()["members"][0]["formerAddress"], 30, "the move has ended")
         # A node without a unit engine is not Ready, so the Service's status would never list its address.

@@ -149,11 +149,6 @@ class Health(KubeCase):
         found = self.detect("application.unhealthy")
         self.assertEqual(found["application.unhealthy"]["object"], "default/shop")
         self.assertNotIn("service.endpoints", found)
-        as_upgraded = {"metadata": {"annotations": {"quarterdeck/application-problems": None}}}
-        self.api.patch("Namespace", "kube-system", as_upgraded)
-        self.assertEqual(self.detect("service.endpoints")["service.endpoints"]["object"], "services/default/shop")
-        self.assertRegex(self.detect("workload.stalled")["workload.stalled"]["cause"],
-                         "0 of 2 available.*Readiness probe failed")
 
     @proves()
     def test_4_failed_units_are_reported_once(self):

@@ -13,6 +13,7 @@ import qdtest
 from certificates import Authority
 from ingress_case import rule, site, tls_secret
 from kube_case import HTTPD, IMAGE, Response, manifest
+from pending_upgrade import begin_upgrade, end_upgrade, findings
 from qdtest import proves
 from route_case import NGINX, Mirror, RouteCase
 
@@ -266,16 +267,15 @@ class Options(RouteCase):
             self.assertEqual(held.result(), 102_400)
 
     @proves()
-    def test_upgraded_clusters_adopt_the_limits_of_nginx(self) -> None:
-        self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/nginx-annotations-")
+    def test_the_limits_of_nginx_wait_for_the_migration(self) -> None:
+        begin_upgrade(self, "nginx-annotations")
         paths = rule("old.test", ("/", "Prefix", "one"), ("/a/(.*)", "ImplementationSpecific", "one"))
         self.ingress("old", paths, annotations={
             NGINX + "proxy-body-size": "1", NGINX + "limit-rpm": "1", NGINX + "rewrite-target": "/$1"})
         self.assertEqual(self.responds(200, "old.test", "/a/b").body["path"], "/a/b")
         self.assertEqual({self.post("old.test", b"xx").code for _ in range(6)}, {200})
-        self.assertIn("default nginx-annotations", self.wait_row("ingress routes", host="old.test")["message"])
-        adoption = self.cluster.ctl("cluster", "defaults", "adopt", "nginx-annotations")
-        self.assertRegex(adoption.stdout + adoption.stderr, r"/old\b")
+        self.assertRegex(" ".join(findings(self)), r"nginx-annotations:Ingress/\w+/old\b")
+        end_upgrade(self)
         self.eventually(lambda: self.post("old.test", b"xx").code, lambda code: code == 413, "the limit applies")
         self.assertEqual(self.fetch("old.test", "/a/b").body["path"], "/b")
         self.responds(429, "old.test")

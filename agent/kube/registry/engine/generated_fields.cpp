@@ -172,6 +172,9 @@ void keepGeneratedFields(const Object &current, QJsonObject &next)
             annotationOf(current.json, kinds::kRuntimeHandlerAnnotation));
     if (current.key.kind == Kind::Pod)
         keepObservedGenerations(current.json, next);
+    // Without it, the cluster would count as one of 0.2 that has yet to be migrated.
+    if (current.key == systemNamespaceKey())
+        upgrade::keepRecord(current.json, next);
     completeByKind(current.key, next, current.json);
 }
 

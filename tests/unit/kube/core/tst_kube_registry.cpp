@@ -175,13 +175,6 @@ private Q_SLOTS:
                                    "emptyDir: {sizeLimit: 1Mi}},"
                                    " {name: b, emptyDir: {medium: Memory, sizeLimit: 1Mi}}]}";
         QCOMPARE(servers.create(Kind::Pod, named("a", limited)).value().warnings, QStringList());
-        QVERIFY(servers.merge(
-            {Kind::Namespace, {}, "kube-system"},
-            "metadata: {annotations: {quarterdeck/ephemeral-storage-limits: null}}"));
-        const QStringList warnings =
-            servers.create(Kind::Pod, named("b", limited)).value().warnings;
-        QCOMPARE(warnings.size(), 1);
-        QVERIFY(warnings.first().startsWith("spec.volumes[0].emptyDir.sizeLimit: ignored"));
 
         const QByteArray huge = "spec: {containers: [{name: a, image: b, "
                                 "resources: {limits: {cpu: 1, hugepages-2Mi: 4Mi}}}]}";

@@ -13,14 +13,14 @@ namespace {
 struct PreemptingCluster : ScheduledCluster {
     explicit PreemptingCluster(const QStringList &nodes)
     {
-        setSwitch("on");
         for (const QString &name : nodes)
             addNode(name, {{"host", name}});
     }
-    void setSwitch(const QString &value)
+    void setMigrated(bool isMigrated)
     {
         QJsonObject ns = looseJson("'metadata': {'name': 'kube-system'}");
-        setEntry(ns, "metadata.annotations", switchKeyOf("preemption"), value);
+        if (isMigrated)
+            upgrade::recordMigration(ns, {0, {}});
         put(Kind::Namespace, ns);
     }
     void
@@ -100,10 +100,10 @@ private Q_SLOTS:
         cluster.add("large", 9, 1500);
         cluster.add("polite", 8, 1000, {}, "'preemptionPolicy': 'Never', ");
         QCOMPARE(cluster.preempt(), "");
-        cluster.setSwitch("off");
+        cluster.setMigrated(false);
         cluster.add("high", 9, 1000);
-        QVERIFY(cluster.outcomeOf("high").endsWith("Preemption is off in this cluster."));
-        cluster.setSwitch("on");
+        QVERIFY(cluster.outcomeOf("high").contains("Preemption waits for the upgrade"));
+        cluster.setMigrated(true);
         QCOMPARE(cluster.preempt(), "low");
     }
 
