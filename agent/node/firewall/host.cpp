@@ -69,7 +69,8 @@ Result<void> storeAdmission(const node::Config &config, Admission limit)
 {
     if (admissionNamed(readAdmissionFile(config)))
         return {};
-    const Admission admission = std::min(storedAdmission(config), limit);
+    const bool isNew = readAdmissionFile(config) == kNewNode;
+    const Admission admission = isNew ? limit : storedAdmission(config);
     return replaceFile(admissionPath(config), kAdmissionNames.at(int(admission)).toUtf8() + '\n');
 }
 

@@ -10,7 +10,7 @@ namespace qd::firewall {
 Admission admissionOf(const node::Config &config);
 /// Lets a new node admit any address, until storeAdmission() has seen its cluster.
 Result<void> storeAdmissionOfNewNode(const node::Config &config);
-/// Writes the node's present value, but at most `limit`, unless it has been written before.
+/// Writes the node's present value, or `limit` for a new node, unless it has been written before.
 Result<void> storeAdmission(const node::Config &config, Admission limit);
 
 bool hasMeshDevice();

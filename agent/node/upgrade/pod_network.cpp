@@ -24,11 +24,18 @@ PodNetwork::PodNetwork(const operations::Context &context)
 bool PodNetwork::isExposed() const
 {
     const auto config = network::parseNetworkConfig(m_config.all().value({}));
-    const bool isPlain = config && config->backend == network::Backend::Vxlan;
+    const bool isPlain =
+        config && (config->backend == network::Backend::Vxlan || config->isSwitching);
     return isPlain && !m_context.config.isOnMesh &&
            std::ranges::any_of(
                m_context.agent.membership.members(), node::isPublicAddress,
                &control::Member::address);
+}
+
+bool PodNetwork::awaitsSwitch() const
+{
+    const auto config = network::parseNetworkConfig(m_config.all().value({}));
+    return config && !config->isSwitching && m_verdict.all().isEmpty() && isExposed();
 }
 
 Task<> PodNetwork::trySwitch()

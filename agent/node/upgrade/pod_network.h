@@ -17,7 +17,7 @@ public:
     const operations::RecordMirror &config() const { return m_config; }
     const operations::RecordMirror &verdict() const { return m_verdict; }
 
-    bool awaitsSwitch() const { return isExposed() && m_verdict.all().isEmpty(); }
+    bool awaitsSwitch() const;
     Task<> trySwitch();
     QList<HealthProblem> problems() const;
 

@@ -6,11 +6,14 @@
 #include "agent/cluster/control/local_rows.h"
 #include "agent/kube/core/application_records.h"
 #include "agent/kube/core/system_namespace.h"
+#include "agent/kube/kinds/storage.h"
 #include "agent/node/setup/setup.h"
 #include "agent/node/upgrade/pod_network.h"
 #include "agent/operations/automations/catalog.h"
+#include "agent/operations/saved_objects/engine/manifests.h"
 #include "agent/store/encryption/engine/record.h"
 #include "shared/base/release.h"
+#include "shared/formats/kube/isolation.h"
 #include "shared/formats/kube/status.h"
 #include "shared/protocol/api/app_task.h"
 #include "shared/protocol/api/methods/encryption.h"
@@ -49,7 +52,19 @@ std::vector<kube::ObjectPtr> unmigratedObjects(const kube::State &state, const H
         for (const auto &[key, object] : state.all(kube::findResource(name)->kind))
             objects.push_back(object);
     }
-    std::erase_if(objects, [&history](const kube::ObjectPtr &object) {
+
+    // An application may be isolated although its cluster was not: this release has deployed it.
+    QSet<QString> isolated;
+    for (const auto &[key, policy] : state.all(kube::findResource("NetworkPolicy")->kind)) {
+        if (kube::isolation::isMarked(policy->json))
+            isolated += saved_objects::applicationOf(*policy);
+    }
+    isolated.remove(QString());
+
+    std::erase_if(objects, [&](const kube::ObjectPtr &object) {
+        if (object->key.kind == kube::kinds::kClaim &&
+            isolated.contains(saved_objects::applicationOf(*object)))
+            return true;
         const QJsonObject stored = object->json;
         return migrated(history, stored) == stored;
     });
@@ -187,8 +202,10 @@ Task<> Service::migrateObjects()
         if (!written && !kube::hasReason(written.error(), "NotFound"))
             co_return fail(written.error().during("Cannot migrate " + object->key.name));
     }
-    if (!objects.empty()) // the next step sees what was created meanwhile
+    if (!objects.empty()) { // the next step sees what was created meanwhile
+        m_controller.wake();
         co_return {};
+    }
 
     const qint64 nowMs = m_context.kubernetes.nowMs();
     const kube::Mutation record = [nowMs](QJsonObject &system) {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/backup/cluster_files.h"
+#include "agent/kube/core/system_namespace.h"
 
 #include "agent/cluster/control/disk_space.h"
 #include "agent/cluster/control/file_digest.h"
@@ -10,6 +11,7 @@
 #include "shared/os/remove_tree.h"
 #include "shared/os/text_file.h"
 #include "shared/protocol/api/methods/releases.h"
+#include "shared/protocol/upgrade/migration.h"
 
 #include <QDirIterator>
 
@@ -140,6 +142,21 @@ saveClusterFiles(operations::Context context, Repository repository, Manifest *m
     co_return missing;
 }
 
+/// By the history of the cluster that has made the backup, which may not be this one.
+static kube::State migratedObjects(const kube::State &saved)
+{
+    const upgrade::History history = kube::upgradeHistoryOf(saved);
+    kube::State objects = saved;
+    for (const kube::Resource &resource : kube::resources()) {
+        for (const auto &[key, object] : saved.all(resource.kind)) {
+            const QJsonObject json = upgrade::migrated(history, object->json);
+            if (object->json != json)
+                objects.put(kube::makeObject(key.kind, json, 0));
+        }
+    }
+    return objects;
+}
+
 Task<kube::State>
 readSavedObjects(operations::Context context, Repository repository, QString snapshot, QString ns)
 {
@@ -160,7 +177,7 @@ readSavedObjects(operations::Context context, Repository repository, QString sna
         else if (each.key().section(u'/', -2, -2) == ns)
             co_return fail(code::unsupported, "this release cannot read " + each.key());
     }
-    co_return objects;
+    co_return migratedObjects(objects);
 }
 
 } // namespace qd::backup

@@ -165,6 +165,13 @@ Findings checkWorkloads(const History &history, const Objects &objects)
                  "From its next start, AppArmor will deny it mounts, despite SYS_ADMIN",
                  "If it mounts, set security_opt: [apparmor:unconfined], or appArmorProfile: "
                  "{type: Unconfined}"};
+        const QString profile = kube::stringAt(kube::composepod::optionsOf(pod), "appArmor");
+        if (history.lacked(Rule::ContainerConfinement) && !profile.isEmpty() &&
+            profile != u"unconfined")
+            found +=
+                {"apparmor-profile", name,
+                 "Its next start will fail on a node without the AppArmor profile " + profile,
+                 "Remove its security_opt, or load the profile on its nodes and accept this"};
         if (labelsVoters && isPlacedByRole(pod))
             found +=
                 {"control-plane-label", name,

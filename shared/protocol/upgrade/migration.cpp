@@ -68,8 +68,11 @@ QJsonObject migrated(const History &history, QJsonObject object)
 
 QJsonObject untilMigration(const History &history, QJsonObject object)
 {
-    if (history.awaits(Rule::PublishedPorts))
+    if (history.awaits(Rule::PublishedPorts)) {
         keepAddresses(history, object);
+        kube::setEntry(
+            object, "metadata.annotations", kube::kSourceRangesAnnotation, QJsonValue::Undefined);
+    }
     if (history.awaits(Rule::NginxAnnotations)) {
         for (const QString &key : nginxLimitsOf(object))
             kube::setEntry(object, "metadata.annotations", key, QJsonValue::Undefined);

@@ -84,6 +84,8 @@ class Upgrade(KubeCase):
     def test_4_it_also_migrates_what_the_trash_brings_back_but_nothing_new(self) -> None:
         self.cluster.ctl("trash", "restore", "shop", timeout=120)
         self.assertEqual(self.annotations("Service", "gone", "shop")[ADDRESSES], "node")
+        self.kubectl("annotate", "service", "web", f"{ADDRESSES}-")
+        self.assertEqual(self.annotations("Service", "web")[ADDRESSES], "node", "only the value all opens it")
         self.api.create(service("new", 8083, type="LoadBalancer"))
         self.assertNotIn(ADDRESSES, self.annotations("Service", "new"))
 

@@ -5,6 +5,7 @@
 #include "agent/kube/core/settings.h"
 #include "agent/kube/core/system_namespace.h"
 #include "agent/kube/kinds/runtime_class.h"
+#include "shared/formats/kube/published_ports.h"
 #include "shared/formats/kube/quantity.h"
 
 #include <QUuid>
@@ -95,6 +96,10 @@ void chooseBalancer(QJsonObject &service, const QJsonObject &previous)
         annotationOf(service, kBalancerAnnotation).isEmpty() &&
         stringAt(service, "spec.loadBalancerClass").isEmpty())
         setEntry(service, "metadata.annotations", kBalancerAnnotation, choice);
+    // Replacing a Service with its manifest must not open it at further addresses.
+    if (const QString addresses = annotationOf(previous, kPublishedAddressesAnnotation);
+        !addresses.isEmpty() && annotationOf(service, kPublishedAddressesAnnotation).isEmpty())
+        setEntry(service, "metadata.annotations", kPublishedAddressesAnnotation, addresses);
     // With other ports, it must not outrank the Services that have them.
     if (isConditionTrue(service, kBalancerCondition) &&
         !servicePortsOf(previous).contains(servicePortsOf(service)))

@@ -138,7 +138,7 @@ private Q_SLOTS:
             for (const QString &file : files)
                 QVERIFY(replaceFile(state.filePath(file), {}));
             QCOMPARE(admissionOf(config), expected);
-            QVERIFY(storeAdmission(config, Admission::Anyone));
+            QVERIFY(storeAdmission(config, Admission::Nodes));
             QCOMPARE(admissionOf(config), expected);
         }
     }

@@ -124,6 +124,20 @@ private Q_SLOTS:
         QCOMPARE(annotationOf(migrated(history, volume), "quarterdeck/fs-group"), "false");
     }
 
+    void whatAwaitsADecisionHasNoEffectUntilTheMigration()
+    {
+        const QJsonObject service = objectOf(
+            "Service", "web", kBalancer,
+            ", 'annotations': {'quarterdeck/load-balancer': 'nodes', "
+            "'service.beta.kubernetes.io/load-balancer-source-ranges': '10.0.0.0/8'}");
+        History history = historyOf(systemWith({}));
+        QCOMPARE(
+            qd::kube::objectAt(untilMigration(history, service), "metadata.annotations").keys(),
+            QStringList({"quarterdeck/load-balancer", "quarterdeck/published-addresses"}));
+        history.migratedAtMs = 0;
+        QCOMPARE(untilMigration(history, service), service);
+    }
+
     void anObjectFromAfterTheMigrationIsLeftAlone()
     {
         const History history{qd::kube::parseTime("2027-01-02T00:00:00Z"), {Rule::PublishedPorts}};
