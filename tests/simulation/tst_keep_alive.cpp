@@ -160,22 +160,27 @@ private Q_SLOTS:
         QCOMPARE(holders(cluster, kKey), 0);
     }
 
-    /// It might come back as an older agent, which would not end a reservation.
-    void renewalsUseTheLogWhileAMemberIsSilent()
+    void renewalsNeedNoEntryWhileAMemberIsDown()
     {
         Cluster cluster({.seed = 4});
         Owner owner(cluster);
         QVERIFY(settle(cluster) && owner.create());
         owner.renewFor(20);
         SimNode &leader = *cluster.leader();
-        cluster.crash(leader.id() % 3 + 1);
-        owner.renew(leader.id());
-        cluster.run(4 * kSecond);
-        owner.renew(leader.id());
-        cluster.run(kSecond);
-        QVERIFY(
-            leader.machine().nextExpiryUs() + leader.machine().aheadUs() <=
-            leader.clock().wallUs() + kTtl * kSecond);
+        const NodeId down = leader.id() % 3 + 1;
+        cluster.crash(down);
+        const raft::Index before = leader.replica().applied();
+        for (int i = 0; i < 20; ++i) {
+            owner.renew(leader.id());
+            cluster.run(4 * kSecond);
+        }
+        QCOMPARE(owner.renewals, 25);
+        QVERIFY(leader.replica().applied() - before < 5);
+        cluster.start(down);
+        cluster.run(owner.promisedUs - cluster.scheduler().nowUs());
+        QCOMPARE(holders(cluster, kKey), 3);
+        cluster.run(2 * kSecond);
+        QCOMPARE(holders(cluster, kKey), 0);
     }
 
     void anOrdinaryTtlCountsDownBetweenEntries()

@@ -9,8 +9,6 @@ namespace qd::store {
 namespace {
 
 constexpr qint64 kAnnounceEveryMs = 1'000;
-/// An agent can be replaced by an older one, so its frame does not count for long.
-constexpr qint64 kSupportValidMs = 3'000;
 /// The renewals of this long share one round of heartbeats.
 constexpr qint64 kRenewalBatchMs = 50;
 constexpr qint64 kRenewalTimeoutMs = 5'000;
@@ -22,24 +20,10 @@ constexpr qint64 kClockEntriesPerTtl = 8;
 
 } // namespace
 
-bool Replica::allKeepAlive() const
-{
-    const qint64 now = m_world.clock.monotonicMs();
-    const auto supports = [&](raft::NodeId member) {
-        const auto heard = m_keepAlive.heardMs.find(member);
-        return member == m_options.raft.id ||
-               (heard != m_keepAlive.heardMs.end() && now - heard->second <= kSupportValidMs);
-    };
-    const raft::Membership &members = m_raft->membership();
-    return m_world.machine.keptKeys() != nullptr &&
-           std::ranges::all_of(raft::allVoters(members), supports) &&
-           std::ranges::all_of(members.learners, supports);
-}
-
 bool Replica::mayKeepAlive(const WriteRequest &request) const
 {
-    return request.keepAlive && allKeepAlive() && !m_world.machine.isFrozen() &&
-           m_world.machine.keptKeys()->onlyRenews(request);
+    return request.keepAlive && m_world.machine.keptKeys() != nullptr &&
+           !m_world.machine.isFrozen() && m_world.machine.keptKeys()->onlyRenews(request);
 }
 
 /// As for a read, a quorum must confirm the leader after the request has arrived. A later leader
@@ -108,7 +92,6 @@ void Replica::applyRenewals(const RenewalFrame &frame)
 void Replica::receiveRenewals(raft::NodeId from, const RenewalFrame &frame)
 {
     const qint64 now = m_world.clock.monotonicMs();
-    m_keepAlive.heardMs[from] = now;
     if (from != m_raft->leader() || frame.clockUs == 0 || m_world.machine.keptKeys() == nullptr)
         return;
     m_keepAlive.leaderTime = {};
@@ -207,10 +190,10 @@ qint64 Replica::ordinaryExpiry(qint64 atUs)
     return atUs + (KeptKeys::ttlOf(atUs) == 0 ? 0 : KeptKeys::kMaxTtlSeconds);
 }
 
-/// Older members know the time only from entries, and so need one at the shortest interval.
+/// Without announcements, the members know the time only from entries, and so need them often.
 qint64 Replica::clockIntervalMs()
 {
-    if (!allKeepAlive() || timed().aheadUs)
+    if (m_world.machine.keptKeys() == nullptr || timed().aheadUs)
         return m_options.clockEveryMs;
     const qint64 nextUs = std::min(m_world.machine.nextExpiryUs(), m_v3.nextExpiryUs());
     const qint64 leftMs = (nextUs - leaderClockUs()) / 1'000;

@@ -17,11 +17,10 @@ struct Renewal {
     bool operator==(const Renewal &) const = default;
 };
 
-/// Every member sends one each second, which shows that it supports renewals without a log entry.
-/// The leader's also carry the store's clock and the renewals.
+/// Every member sends one each second. The leader's carry the store's clock and the renewals. A
+/// leader of 0.5 needs the others': without them, it writes every renewal to the log.
 ///
-/// It travels as PeerKind::State, in a form that older agents discard. They would close the
-/// connection on a new frame type.
+/// It travels as PeerKind::State, in a form that no StateHash has.
 struct RenewalFrame {
     qint64 clockUs = 0; ///< 0: not from a leader
     std::vector<Renewal> renewals = {};

@@ -229,7 +229,6 @@ private:
     };
 
     struct KeepAlive {
-        std::map<raft::NodeId, qint64> heardMs; ///< each member's last RenewalFrame
         std::vector<std::pair<quint64, WriteRequest>> queued;
         qint64 startedMs = 0; ///< the last batch
         qint64 announcedMs = 0;
@@ -306,7 +305,6 @@ private:
     std::optional<QByteArray> encodeWithEvicted(const raft::Message &message);
 
     // keep_alive.cpp
-    bool allKeepAlive() const;
     bool mayKeepAlive(const WriteRequest &request) const;
     void startRenewals();
     void grantRenewals(const std::vector<std::pair<quint64, WriteRequest>> &requests);

@@ -25,7 +25,7 @@ enum Flag : quint16 {
     kPrevExistTrue = 64,
     kPrevValue = 128,
     kRenews = 256,
-    kKeepAlive = 512, ///< older agents ignore it
+    kKeepAlive = 512,
 };
 
 void writeRequest(ByteWriter &writer, const WriteRequest &request)

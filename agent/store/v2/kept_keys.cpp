@@ -14,7 +14,7 @@ constexpr qint64 kReservationUs = qint64(1) << 31;
 constexpr qint64 kReservationTag = qint64(0x1a11e) << 10;
 static_assert(KeptKeys::kMaxTtlSeconds * 1'000'000 < kReservationUs / 2);
 
-/// Elsewhere, an expiry that an older leader wrote could look like a reservation by chance.
+/// Elsewhere, an expiry that an earlier release stored could look like a reservation by chance.
 bool mayBeKept(const QString &key)
 {
     return key.startsWith(u"/_coreos.com/fleet/");
