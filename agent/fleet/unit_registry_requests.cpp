@@ -12,8 +12,8 @@ namespace {
 /// A node that is away for longer does not run the request.
 constexpr int kRunRequestTtlSeconds = 300;
 
-/// Whether the request would change something on a node whose agent ignores requests.
-bool needsNewerAgent(const ClusterState::Job &job, RunRequest::Action action)
+/// Whether the request would change something on a node of fleetd, which ignores requests.
+bool wouldBeIgnored(const ClusterState::Job &job, RunRequest::Action action)
 {
     return std::any_of(job.states.begin(), job.states.end(), [&](const StateDocument &state) {
         if (state.requestId || (!job.need.global && state.machineId != job.target))
@@ -72,11 +72,11 @@ void UnitRegistry::carryOut(
 void UnitRegistry::request(const QString &unit, RunRequest::Action action, const Done &done)
 {
     const ClusterState::Job *const job = m_mirror.state().job(unit);
-    if (job != nullptr && needsNewerAgent(*job, action))
+    if (job != nullptr && wouldBeIgnored(*job, action))
         return done(fail(
             code::unsupported,
-            QStringLiteral("The agent that runs %1 is too old for this request. Upgrade it, or "
-                           "unload the unit and start it again.")
+            QStringLiteral("%1 runs under fleetd, which does not support this request. Unload "
+                           "the unit and start it again.")
                 .arg(unit)));
     const RunRequest request{QUuid::createUuid().toString(QUuid::Id128), action};
     write(

@@ -46,7 +46,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
-#include <sys/stat.h>
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 #include <vector>
@@ -124,15 +123,6 @@ int statusOfEnd(const std::optional<Error> &why)
 
 using Restart = StopSignals::Restart;
 
-/// An earlier release would neither take the kept sockets nor know of the kept addresses.
-bool isDowngradeInstalled()
-{
-    const QFileInfo installed(installedProgramDirectory() + "/quarterdeckd");
-    struct stat running = {};
-    return stat("/proc/self/exe", &running) == 0 &&
-           installed.lastModified().toSecsSinceEpoch() < running.st_mtime;
-}
-
 /// Runs until a stop or a restart is requested. Returns the exit status.
 int runAgent(const Config &config, Restart &restart)
 {
@@ -159,7 +149,7 @@ int runAgent(const Config &config, Restart &restart)
             sd_notify(0, "STOPPING=1");
             qCInfo(lcNode) << "stopping";
         }
-        how == Restart::No || isDowngradeInstalled() ? agent.stop() : agent.stopForRestart();
+        how == Restart::No ? agent.stop() : agent.stopForRestart();
     };
     QObject::connect(&signalsOfStop, &StopSignals::asked, &agent, stop);
     QObject::connect(
@@ -220,8 +210,6 @@ int runWith(const Config &config)
     if (restart == Restart::No || status != kDone)
         return status;
     const bool isInPlace = restart == Restart::InPlace;
-    if (isDowngradeInstalled())
-        return isInPlace ? replaceProcess(program, QCoreApplication::arguments()) : status;
     if (const auto left = isInPlace ? control::keptsockets::leaveForExec()
                                     : control::keptsockets::leaveWithManager();
         !left)

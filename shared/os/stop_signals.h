@@ -14,7 +14,6 @@ class StopSignals final : public QObject {
     Q_OBJECT
 public:
     /// A service manager signals its restart with SIGINT if the unit has RestartKillSignal=SIGINT.
-    /// That signal stops every earlier release in order too.
     enum class Restart { No, ByManager, InPlace };
 
     /// With `restarts`, it also takes SIGUSR2, which means Restart::InPlace.

@@ -6,7 +6,7 @@
 
 /// Listening sockets that stay open while the agent restarts, so that the kernel queues what
 /// arrives meanwhile. They belong to the process. Its service manager holds them only during a
-/// restart: an earlier release, which does not take them, could not bind their ports.
+/// restart, so that a stop frees their ports.
 namespace qd::control::keptsockets {
 
 /// At the start, before any thread or child process.

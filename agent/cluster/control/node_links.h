@@ -39,9 +39,8 @@ public:
         std::function<void(const QCborMap &frame)> take;
         std::function<void()> lost;
     };
-    /// `answer`: what the node says to a `subscribe` with these params. Errors as of route(), and
-    /// code::unsupported by a node whose agent has no such collection. The other node checks
-    /// `role`.
+    /// `answer`: what the node says to a `subscribe` with these params. Errors as of route().
+    /// The other node checks `role`.
     void subscribe(
         const QString &nodeId, const QCborMap &params, const Feed &feed, const rpc::Answer &answer,
         security::Role role = security::Role::Viewer);

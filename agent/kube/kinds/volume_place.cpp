@@ -10,7 +10,7 @@ namespace qd::kube::kinds {
 namespace {
 
 constexpr int kPlaceVersion = 1;
-/// Only for replicated volumes. It keeps an agent of 0.2 from taking an image for a directory.
+/// The stored version of a replicated volume, whose copy is an image and not a directory.
 constexpr int kReplicatedPlaceVersion = 2;
 constexpr std::string_view kPlacePath = "spec.csi.volumeAttributes";
 const QStringList kFateNames{"redundant", "outdated", "fenced", "replaced"};

@@ -22,7 +22,7 @@ struct OldCopy {
         Redundant, ///< the current copy or a backup has all of its writes; it goes to the trash
         Outdated,  ///< it may have writes that the current copy lacks, and is to be set aside
         Fenced,    ///< it has been set aside
-        Replaced,  ///< a user has chosen other data; it goes to the trash, but 0.3 fences it
+        Replaced,  ///< a user has chosen other data; it goes to the trash
     };
 
     VolumeCopy copy;
@@ -52,7 +52,7 @@ struct VolumePlace {
     /// Of the current copy, or of the target of a conversion.
     std::optional<Replication> replication;
     /// Names a period in which each current copy had all writes of those before it. It is assigned
-    /// when a redundant copy goes to the trash. An agent of 0.3 drops it, which is safe.
+    /// when a redundant copy goes to the trash.
     QString lineage;
     QString holder; ///< the restore that keeps pods from starting until all its volumes switch
 

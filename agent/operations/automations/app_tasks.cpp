@@ -86,7 +86,7 @@ api::AppTask withRenames(const kube::State &state, api::AppTask task)
 {
     if (task.services.isEmpty())
         return task;
-    // A client of an earlier release drops the renames, which then follow from older revisions.
+    // A revision of an earlier release lacks the renames, which then follow from older ones.
     QList<deploy::Revision> history;
     for (const kube::ObjectPtr &secret : kube::revisionSecretsOf(state, task.ns, task.name)) {
         history += deploy::decodeRevision(secret->json).value_or(deploy::Revision());

@@ -20,7 +20,7 @@ namespace {
 
 /// Set by a switch, until the pods of the previous copy are deleted. Its words are the new copy's
 /// ID, and the UIDs of those pods on the new copy's node, or "*" for all. Pods on other nodes are
-/// always stale. It is not part of VolumePlace, whose unknown fields an older agent would drop.
+/// always stale.
 const QString kStalePodsAnnotation = QStringLiteral("quarterdeck/stale-pods");
 
 QString stalePodsRecord(const State &state, const Object &volume, const kinds::VolumeCopy &target)

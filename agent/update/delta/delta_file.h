@@ -41,7 +41,7 @@ struct Step {
 /// Returns exactly this range of the base.
 using ReadBase = std::function<Result<QByteArray>(qint64 offset, qint64 size)>;
 
-/// The name under which a server offers a delta. Older servers offer only names that end in .gz.
+/// The name under which a server offers a delta.
 QString fileName(const QString &baseVersion);
 bool isDelta(QByteArrayView bytes);
 

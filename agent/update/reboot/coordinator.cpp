@@ -173,7 +173,7 @@ QString RebootProcedure::cause() const
     return m_files.isRebootRequired() ? QStringLiteral("/run/reboot-required exists") : QString();
 }
 
-/// For health's advice. A new kernel alone causes no reboot, because earlier releases ignore it.
+/// For health's advice. A new kernel alone is only reported, and causes no reboot.
 QString RebootProcedure::dueReboot() const
 {
     if (!cause().isEmpty())

@@ -213,8 +213,7 @@ Task<QStringList> Publisher::replicate(const ReleaseRecord *release)
             holders.sort();
             co_return holders;
         }
-        if (copied.error().code != code::unsupported)
-            causes.append(nodes.nameOf(node) + ": " + copied.error().text());
+        causes.append(nodes.nameOf(node) + ": " + copied.error().text());
     }
     if (causes.isEmpty())
         co_return holders;

@@ -217,7 +217,7 @@ Task<QByteArray> ReleaseFiles::read(QString sha256, qint64 offset, qint64 size)
 }
 
 /// Nodes take turns in an order that all of them compute, so that they do not all fetch a missing
-/// copy, and a node that is down or too old only delays the repair.
+/// copy, and a node that is down only delays the repair.
 bool ReleaseFiles::isMyTurn(const ReleaseRecord &release)
 {
     const auto place = [&release](const QString &node) {

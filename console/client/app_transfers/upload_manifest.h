@@ -21,7 +21,7 @@ struct Manifest {
     };
 
     QString claimUid = {}; ///< a restore may copy the annotation to a claim with other data
-    QString mark = {};     ///< its kube::kUploadedMark, which an older client changes alone
+    QString mark = {};     ///< its kube::kUploadedMark, which a restore clears alone
     /// By path. One that ends with a slash stands for the contents of a directory that is too
     /// large.
     std::map<std::string, Item> items = {};

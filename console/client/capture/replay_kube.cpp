@@ -37,7 +37,7 @@ private:
         if (m_selection.query.contains("watch"))
             return startWatch();
         const Capture::Change state = m_client->capture().at(m_source, m_client->position());
-        // Earlier consoles do not record StatefulSets, and earlier agents do not serve them.
+        // A capture of an earlier release has no StatefulSets.
         if (state.kind == Capture::Kind::Missing && m_source == u"kube.statefulsets" &&
             m_client->capture().at(m_source, m_client->capture().end()).kind ==
                 Capture::Kind::Missing)

@@ -229,7 +229,7 @@ void joinNetwork(Workload &w, const Value &mode, const QString &owner)
     w.options["networkOf"] = objectName(owner);
 }
 
-/// The headless Service cannot get an address later, and other clusters and older nodes need it.
+/// The headless Service cannot get an address later, and another Kubernetes needs it.
 void addStableAddress(Workload &w, QJsonObject object)
 {
     kube::removeAt(object, "spec.clusterIP");

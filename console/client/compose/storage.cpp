@@ -380,7 +380,7 @@ void keepGrantAccess(Workload &w, const Value &entry, const FileInfo &info, cons
 void addGrant(Workload &w, const QString &section, const Value &entry)
 {
     const Value &defined = w.definition(section, entry.make(entry["source"].text()));
-    // On an older node files belong to root, so a mode for another owner would lock that one out.
+    // On another Kubernetes files belong to root, so a mode for another owner would lock it out.
     const qint64 mode =
         entry["uid"] || entry["gid"] ? 0444 : w.context.number(entry["mode"], 0444, 0) & 0777;
     const QString path = QString::number(w.uploadItems.size());

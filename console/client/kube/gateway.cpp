@@ -35,8 +35,9 @@ public:
         connect(m_http.get(), &Stream::ended, this, [this](const Error &error) {
             isRefused =
                 kube::hasReason(error, "MethodNotAllowed") || kube::hasReason(error, "NotFound");
-            end(isRefused ? fail(code::unsupported, "The agent is too old for this.").value()
-                          : Error(error));
+            end(isRefused
+                    ? fail(code::unsupported, "Only a node of Quarterdeck can do this").value()
+                    : Error(error));
         });
     }
     void end(const Error &error)

@@ -12,6 +12,7 @@ Task<AddressBook> readAddressBook(Client &client)
 {
     auto calling = fromFuture(call(client, api::kNodeAddresses));
     const auto reply = co_await calling;
+    // Another Kubernetes and a capture have none, and not every node serves the method.
     if (!reply && (reply.error().code == code::notFound || reply.error().code == code::unsupported))
         co_return AddressBook();
     QD_CO_TRY(reply);

@@ -250,7 +250,7 @@ void ApplicationsModel::refresh()
     for (const auto &informer : m_informers) {
         if (informer->state() == Informer::State::Loading)
             return;
-        // A viewer cannot read Secrets, and an old server lacks some kinds.
+        // A viewer cannot read Secrets, and another Kubernetes may lack some kinds.
         const char *const harmless = informer == m_informers.back() ? "Forbidden" : "NotFound";
         const bool isUnrecorded =
             session()->isRecorded() && informer->error().code == code::unsupported;

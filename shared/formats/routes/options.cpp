@@ -161,8 +161,8 @@ constexpr const char *kRangesHint = "up to 256 IP addresses, or ranges such as 1
 constexpr const char *kHeadersHint = "up to 32 lines such as \"X-Frame-Options: DENY\"";
 constexpr const char *kTimePattern = "[1-9][0-9]{0,6}[smhd]?";
 
-/// Release 0.3 closes a route with an unknown annotation only if its name has "auth", "allow-list"
-/// or "deny-list". Every restriction that can be an annotation must have such a name.
+/// The ingress closes a route with an unknown annotation only if its name has a word such as "auth"
+/// or "allow-list". A new restriction needs such a name, so that it is safe during an upgrade.
 constexpr Spec kSpecs[] = {
     {"allow-list", nullptr, kRangesHint, readRanges<&Options::allowed>},
     {"deny-list", nullptr, kRangesHint, readRanges<&Options::denied>},

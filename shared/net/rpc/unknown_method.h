@@ -12,13 +12,11 @@ inline Error unknownMethodError(const QString &kind, const QString &name)
     return {code::notFound, message, {{QStringLiteral("unknown"), kind}}, nullptr};
 }
 
-/// Whether the agent does not serve the requested method or collection, usually because it is too
-/// old. Older agents send no detail, so their message is matched.
+/// Whether the agent does not serve the requested method or collection. Some are missing on a
+/// worker, and with an external etcd.
 inline bool isUnknownMethod(const Error &error)
 {
-    return error.code == code::notFound &&
-           (error.detail.contains(QStringLiteral("unknown")) ||
-            error.message.contains(u"no method") || error.message.contains(u"no collection"));
+    return error.code == code::notFound && error.detail.contains(QStringLiteral("unknown"));
 }
 
 } // namespace qd::rpc

@@ -103,11 +103,11 @@ QJsonObject inputOf(const Definition &definition, const Objects &rendered)
     }
     QJsonObject record = api::toMap(parts).toJsonObject();
     record.insert(u"objects", packObjects(definition.objects, rendered));
-    // For the clients of earlier releases, which would take a shell's variables for the console's.
+    // The readers of the fields take each variable for one that was typed in the console.
     Definition shown = definition;
     shown.settings.variables.removeIf(
         [](const auto &each) { return each.setBy == setter::kShell; });
-    // They would also serve a domain without its options.
+    // domainsIn() reads no options, so a restricted domain would come back open.
     shown.settings.domains.removeIf(
         [](const Domain &each) { return routes::isRestricted(each.options); });
     QJsonObject input = fieldsOf(shown);
@@ -172,8 +172,8 @@ bool isCompleteRecord(const deploy::Application &application)
 
 Result<Definition> definitionIn(const QList<deploy::Revision> &history)
 {
-    // A client of an earlier release drops what it does not know. So that is carried forward from
-    // the last complete record, through each of its revisions.
+    // A revision that a client before 0.5 has stored lacks what that client did not know. So that
+    // is carried forward from the last complete record, through each later revision.
     qsizetype index = 0;
     while (index + 1 < history.size() && !isCompleteRecord(history[index].application))
         ++index;

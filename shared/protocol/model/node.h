@@ -47,7 +47,7 @@ public:
     QString version;
     QDateTime lastSeen;  ///< presence last renewed
     qint32 presence = 0; ///< seconds that it lasts from then on, unless it is renewed; 0: none
-    /// Runs workloads but has no Raft role. Not a Role, because older clients reject unknown
+    /// Runs workloads but has no Raft role. Not a Role, because clients reject unknown
     /// values.
     bool worker = false;
 

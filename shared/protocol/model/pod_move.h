@@ -16,8 +16,8 @@ inline bool isPodMove(const UnitMove &move)
     return move.unit.startsWith(kPodMovePrefix);
 }
 
-/// The reason of a drain that may delete pods without a controller. It is stored, and older
-/// schedulers preserve it, so do not change it.
+/// The reason of a drain that may delete pods without a controller. It is stored, so do not change
+/// it.
 inline const QString kForcedDrainReason = QStringLiteral("forced");
 
 /// That of any other drain by an operator. A reboot's drain has another reason, or none.

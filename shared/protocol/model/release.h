@@ -8,7 +8,7 @@
 namespace qd {
 
 /// An OEM or system extension of Flatcar is a release whose board is BOARD+FILE, such as
-/// "amd64-usr+oem-qemu.gz". Older agents therefore store and copy it like any other.
+/// "amd64-usr+oem-qemu.gz". It is stored and copied like any other.
 inline constexpr QChar kExtraFileSeparator = u'+';
 
 /// The board of a package release, and of the nodes that install it with apt.

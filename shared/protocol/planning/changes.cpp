@@ -78,7 +78,7 @@ bool creates(const Plan &plan, QStringView kind, const char *path, const QString
     });
 }
 
-/// A server that accepts any value of the annotation would ignore it, and keep one copy.
+/// Another Kubernetes accepts any value of the annotation. It would ignore it, and keep one copy.
 Task<> checkReplication(Target *cluster, QJsonObject claim)
 {
     const QString mark = QStringLiteral("quarterdeck/replicated");
@@ -91,7 +91,7 @@ Task<> checkReplication(Target *cluster, QJsonObject claim)
     const auto accepted = co_await cluster->write(Target::Create, claim, true);
     cluster->warnings.clear();
     if (accepted)
-        co_return fail(code::unsupported, "This cluster cannot replicate volumes; upgrade it");
+        co_return fail(code::unsupported, "Only a cluster of Quarterdeck can replicate volumes");
     co_return {};
 }
 

@@ -161,8 +161,7 @@ Problems nodeProblems(const ClusterFacts &facts, const api::NodeHealth &checked)
             continue;
         problems.append(problemOf(
             "check.node", Severity::Unknown, Subject::ofNode(node.id, names.value(node.id)),
-            QT_TRANSLATE_NOOP(
-                "Health", "Its agent is stopped, restarting, or too old to run the checks")));
+            QT_TRANSLATE_NOOP("Health", "Its agent is stopped or restarting")));
     }
     return problems;
 }

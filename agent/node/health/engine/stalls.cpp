@@ -6,7 +6,7 @@
 namespace qd::health {
 namespace {
 
-/// Without the suffix of a build. An agent that reports no version is older than any that does.
+/// Without the suffix of a build.
 QVersionNumber releaseOf(const api::CheckedNode &node)
 {
     return QVersionNumber::fromString(node.version);
@@ -54,9 +54,7 @@ Stalls stallsOf(const ClusterFacts &facts, const api::NodeHealth &checked)
         if (releaseOf(node) < releaseOf(newest))
             add("node.version",
                 QStringLiteral("It runs %1, and %2 runs %3")
-                    .arg(
-                        node.version.isEmpty() ? "an earlier release" : node.version,
-                        names.value(newest.node), newest.version),
+                    .arg(node.version, names.value(newest.node), newest.version),
                 newest.runningSince.addSecs(kMixedVersionSeconds));
     }
     return stalls;

@@ -24,8 +24,7 @@ inline const QString kInconsistent = QStringLiteral("inconsistent");
 inline const QString kIncomplete = QStringLiteral("incomplete");
 inline const QString kDamaged = QStringLiteral("damaged");
 inline const QString kPartial = QStringLiteral("partial");
-/// Manifest::missing of a partial backup. Older agents therefore never restore a cluster from one
-/// by default.
+/// Manifest::missing of a partial backup. It is stored, so do not change it.
 inline const QString kOnlyOneApplication = QStringLiteral("only the volumes of one application");
 
 struct SavedVolume {

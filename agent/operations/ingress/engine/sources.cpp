@@ -408,7 +408,7 @@ std::optional<Source> unitSource(const QString &unit, const QString &text, const
             !declareOption(source, common, option.name, *value))
             source.notes << "The option " + visible(option.name.left(64)) + " is ignored";
     }
-    // A leader of release 0.3 ignores unknown options, but closes a route that lacks Port=.
+    // With RestrictedPort=, a misspelled restriction closes the route instead of being ignored.
     const QString restrictedPort = values["RestrictedPort"];
     if (common.isRestricted() && !values["Port"].isEmpty())
         source.error = "With a restriction, write RestrictedPort= in place of Port=";

@@ -36,7 +36,7 @@ struct TrustedProxies {
     QD_FIELDS(ranges, proxyProtocol)
 };
 
-// Version 0.2 ignores the optional fields of these records. They are absent unless they are used.
+// The optional fields of these records are absent unless they are used.
 
 struct Settings {
     bool enabled = false; ///< if not, the leader cleans up and then deletes the record

@@ -62,8 +62,7 @@ struct Replacement {
 inline const QString kReplacementRoot = QStringLiteral("/_qd/operations/voters/replacements");
 inline constexpr api::RecordFormat kReplacementFormat{"a replacement of volumes", 1, 1 << 20};
 
-/// On a volume, the ID of the last replacement that has switched it. It is not part of VolumePlace,
-/// whose unknown fields an older agent would drop.
+/// On a volume, the ID of the last replacement that has switched it.
 inline const QString kReplacedAnnotation = QStringLiteral("quarterdeck/replacement");
 
 struct ReplacementInput {

@@ -99,8 +99,7 @@ struct Grant {
     bool operator==(const Grant &) const = default;
 };
 
-/// The `haltReason` of a cancelled rollout, so that older agents offer nothing either. It is
-/// stored, so do not change it.
+/// The `haltReason` of a cancelled rollout. It is stored, so do not change it.
 inline const QString kCancelledReason = QStringLiteral("an operator cancelled it");
 
 /// A group's latest rollout. A machine that has succeeded is only counted.

@@ -87,11 +87,7 @@ void enableIngress(Invocation &run)
     }
     run.then(
         run.call(api::kIngressEnable, request, kIngressCall),
-        [&run, request](const api::IngressStatus &status) {
-            if (request.ipv6 && status.ipv6 != request.ipv6)
-                return run.fail({code::unsupported, "--ipv6 is ignored; upgrade the nodes first"});
-            reportIngress(run, status);
-        });
+        [&run](const api::IngressStatus &status) { reportIngress(run, status); });
 }
 
 void disableIngress(Invocation &run)

@@ -29,7 +29,7 @@ struct CheckedNode {
     QStringList unreachable;      ///< the subnets that did not respond to its probes
     QString probeError;
     QDateTime started = {}; ///< of its agent; invalid after the first minute
-    QString version = {};   ///< of its agent; empty from 0.4 and earlier
+    QString version = {};   ///< of its agent
     QDateTime runningSince = {};
     RebootProgress reboot = {};
     QString rolledBackVersion = {}; ///< if the cluster's own server has offered it

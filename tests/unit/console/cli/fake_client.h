@@ -3,6 +3,7 @@
 
 #include "console/cli/core/applets.h"
 #include "console/cli/core/program.h"
+#include "shared/net/rpc/unknown_method.h"
 
 #include <QCborArray>
 #include <QJsonDocument>
@@ -59,8 +60,7 @@ public:
         promise.start();
         if (isSilent)
             return unanswered.emplace_back(std::move(promise)).future();
-        promise.addResult(answers.value(
-            method, fail(code::notFound, QStringLiteral("There is no method %1.").arg(method))));
+        promise.addResult(answers.value(method, fail(rpc::unknownMethodError("method", method))));
         promise.finish();
         return promise.future();
     }

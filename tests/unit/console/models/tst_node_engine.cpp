@@ -125,22 +125,6 @@ private Q_SLOTS:
         QVERIFY(!desk.engine().units()->allows(aTemplate, QStringLiteral("start")));
     }
 
-    void anAgentThatIsTooOldIsSaidSo()
-    {
-        Desk desk;
-        QTRY_COMPARE(desk.session.nodes()->phase(), LiveTable::Ready);
-        desk.connector.client()->failNext(
-            QStringLiteral("nodeUnits"),
-            Error{
-                code::notFound,
-                QStringLiteral("There is no collection \"nodeUnits\"."),
-                {},
-                nullptr});
-        desk.engine().setNodeId(desk.session.nodes()->keyAt(0));
-        QTRY_COMPARE(desk.engine().units()->phase(), LiveTable::Failed);
-        QVERIFY(desk.engine().units()->errorText().contains(QStringLiteral("Upgrade it")));
-    }
-
     void anAgentThatIsBackBeforeAnybodyNoticedIsAskedAgain()
     {
         Desk desk;

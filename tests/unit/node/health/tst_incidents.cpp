@@ -97,7 +97,7 @@ private Q_SLOTS:
         QVERIFY(scene.first().choices.value(2).effect.contains("shop/files for good"));
         scene.facts.volumes[0].backedUp = {};
         QVERIFY(scene.first().choices.value(1).effect.contains("there is no backup"));
-        scene.facts = {}; // as with an older agent
+        scene.facts = {}; // as when the client groups the problems
         QVERIFY(scene.first().choices.value(1).losesData);
     }
 

@@ -392,7 +392,8 @@ private Q_SLOTS:
     void aStallIsAdviceUntilItsDeadline()
     {
         ClusterFacts facts{.now = kStart, .nodes = Shop().records.nodes};
-        api::NodeHealth checked{{{.node = "a", .version = "0.5.0"}, {.node = "b"}}};
+        api::NodeHealth checked{
+            {{.node = "a", .version = "0.6.0"}, {.node = "b", .version = "0.5.0"}}};
         checked.nodes[0].runningSince = kStart;
         checked.nodes[0].reboot = {"a", "/run/reboot-required exists"};
         const auto rulesIn = [](const Problems &problems) {

@@ -108,8 +108,6 @@ private Q_SLOTS:
     {
         Error error = rpc::unknownMethodError("method", "a.b");
         QCOMPARE(error.message, "There is no method \"a.b\".");
-        QVERIFY(rpc::isUnknownMethod({error.code, error.message, {}, {}}));
-        error.message = "There is no unit a.service.";
         QVERIFY(rpc::isUnknownMethod(error));
         error.detail.clear();
         QVERIFY(!rpc::isUnknownMethod(error));
