@@ -18,7 +18,6 @@ extra:
     clusters: guide/console.md#several-clusters
     connect: guide/install.md
     containers: guide/containers.md
-    defaults: guide/upgrading.md#turn-on-the-new-defaults
     doctor: guide/troubleshooting.md
     encryption: guide/users.md#encrypt-secrets
     exposure: guide/network.md#see-what-outsiders-can-reach
