@@ -12,6 +12,7 @@ QtObject {
         "automation: failed missed retrying",
         "autonomy: enabled disabled alone reconnected failed",
         "backup: created verified restored deleted target failed drillPassed drillFailed",
+        "cluster: migrated",
         "container: failed error limitNotEnforced",
         "deployment: succeeded refused rolledBack failed",
         "encryption: enabled rotated rewritten",

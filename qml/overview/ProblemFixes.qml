@@ -65,7 +65,7 @@ RequestDialog {
     readonly property RequestAction acceptEffect: RequestAction {
         text: qsTr("Accept the effect")
         method: "store.set"
-        description: qsTr("It applies once every node is upgraded and nothing else needs a decision.")
+        description: qsTr("It applies after the last decision, once all nodes are upgraded.")
         doneText: qsTr("The effect is accepted")
         initial: row => ({"key": "/_qd/upgrade/accepted/" + row.key})
     }

@@ -197,6 +197,19 @@ Result<void> checkRemovedKeys(const compose::Project &project)
             "that run on any Kubernetes, set \"x-quarterdeck-portable: true\"");
 }
 
+/// A conflict with a stored domain names the command that ends it.
+Result<Rendered> renderDraft(const Draft &draft)
+{
+    auto rendered = render(draft.definition);
+    if (rendered || !draft.project)
+        return rendered;
+    const Error &error = rendered.error();
+    const auto &domains = draft.stored.settings.domains;
+    if (std::ranges::count(domains, error.detail.value("domain"), &Domain::host) == 0)
+        return rendered;
+    return fail(code::badInput, error.text() + ". Change or remove it with qdctl app domain");
+}
+
 } // namespace
 
 Task<Draft> open(Client client, QString ns, QString name)
@@ -277,14 +290,7 @@ Task<Proposal> propose(Client client, Draft draft)
             draft.warnings += keepClients(draft.definition, *former);
     }
     const Definition &definition = draft.definition;
-    auto rendered = render(definition);
-    if (!rendered && draft.project &&
-        std::ranges::count(
-            draft.stored.settings.domains, rendered.error().detail.value("domain"), &Domain::host) >
-            0)
-        co_return fail(
-            code::badInput,
-            rendered.error().text() + ". Change or remove it with qdctl app domain");
+    auto rendered = renderDraft(draft);
     QD_CO_TRY(rendered);
     if (draft.last.number == 0) { // otherwise, the plan takes them from the live Services
         for (QJsonObject &object : rendered->objects)

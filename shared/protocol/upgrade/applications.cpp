@@ -108,7 +108,8 @@ QStringList usersOfNodesDocker(const StoredProject &project)
 QStringList changingVariablesIn(const QString &envFile, bool isRaw)
 {
     static const QRegularExpression escaped(
-        R"((?m)^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*[=:][ \t]*"(?:[^"\\]|\\[^abfv0])*+\\[abfv0])");
+        R"((?m)^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*[=:][ \t]*)"
+        R"("(?:[^"\\]|\\[^abfv0])*+\\[abfv0])");
     static const QRegularExpression unquoted(
         R"((?m)^[ \t]*([\w.-]+)=(?:["' \t]|.*(?:\$[\w{$]|[ \t]#|[ \t]\r?$)))");
     QStringList names;
