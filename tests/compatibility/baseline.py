@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The programs of the previous release, and their replacement in a node (docs/compatibility.md)."""
 import contextlib
-import json
 import os
 import signal
+import socket
+import subprocess
 import sys
+import tempfile
 import unittest.mock
 from pathlib import Path
 
@@ -20,11 +22,16 @@ def released_programs() -> contextlib.AbstractContextManager:
     return unittest.mock.patch("qdtest.BUILD", str(released_builds.require()))
 
 
-def keep_unencrypted(state: Path) -> None:
-    """Call it between `init` and the first start. Only that start turns encryption on, so the cluster then stores its
-    Secrets in plain text, as one that 0.1 has created."""
-    identity = state / "identity.json"
-    identity.write_text(json.dumps({**json.loads(identity.read_text()), "started": True}))
+def keep_unencrypted(state: Path, address: str) -> None:
+    """Call it between `init` and the first start. The cluster then stores its Secrets in plain text, as one that 0.1
+    has created.
+
+    A first start leaves a marker, and turns encryption on once it serves. This one ends earlier, at a taken port."""
+    with socket.create_server((address, 2379)), tempfile.TemporaryDirectory() as scratch:
+        run = subprocess.run([program("quarterdeckd"), "run", "--state", state, "--run", scratch, "--log", scratch],
+                             capture_output=True, text=True, timeout=60, check=False)
+    assert "2379" in run.stderr, run.stderr
+    (state / "encryption/new-cluster").unlink()
 
 
 def upgrade_node(cluster: LocalCluster, node: int) -> None:

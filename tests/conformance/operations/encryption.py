@@ -31,7 +31,7 @@ def start_unencrypted(agent, *flags):
     """Creates a cluster of the previous release that stores its Secrets in plain text."""
     with baseline.released_programs():
         agent.init()
-        baseline.keep_unencrypted(Path(agent.dir, "state"))
+        baseline.keep_unencrypted(Path(agent.dir, "state"), agent.address)
         agent.start(*flags).await_health()
 
 
