@@ -3420,12 +3420,6 @@ interface Api {
         /** Run a command in a container. Role: operator. */
         exec(request?: {name?: string, node?: string, command?: string[], environment?: string[], user?: string, input?: boolean, terminal?: boolean, columns?: number, rows?: number}): ({out: string, err: string, exitCode?: number})[];
     };
-    readonly defaults: {
-        /** List the defaults of new clusters, and what they affect. Role: viewer. */
-        list(request?: {}, node?: string): {items: {name: string, release: string, effect: string, state: string, affected: string[], affectedCount: number}[]} & Iterable<{name: string, release: string, effect: string, state: string, affected: string[], affectedCount: number}>;
-        /** Turn on a default of new clusters. Role: admin. */
-        adopt(request?: {name?: string}, node?: string): {};
-    };
     readonly doctor: {
         /** Read the node's clock. Role: viewer. */
         clock(request?: {}, node?: string): {wallUs: number};
@@ -3510,11 +3504,11 @@ interface Api {
         /** Remove a route that ingress.forward has made. Role: admin. */
         unforward(request?: {host?: string}, node?: string): {};
         /** Start or change the ingress, and wait up to 20 s for it. Role: admin. */
-        enable(request?: {nodes?: string[], address?: string, httpPort?: number, httpsPort?: number, classes?: string[], trustedProxies?: string[], proxyProtocol?: boolean}, node?: string): {settings: IngressSettings, nodes: IngressNode[], ready: boolean, warnings: string[], classes: string[], trustedProxies: string[], proxyProtocol: boolean};
+        enable(request?: {nodes?: string[], address?: string, httpPort?: number, httpsPort?: number, classes?: string[], trustedProxies?: string[], proxyProtocol?: boolean, ipv6?: boolean}, node?: string): {settings: IngressSettings, nodes: IngressNode[], ready: boolean, warnings: string[], classes: string[], trustedProxies: string[], proxyProtocol: boolean, ipv6?: boolean};
         /** Stop the ingress. Ingresses and Secrets are kept. Role: admin. */
         disable(request?: {}, node?: string): {};
         /** Get the ingress's settings and its state on each node. Role: viewer. */
-        status(request?: {}, node?: string): {settings: IngressSettings, nodes: IngressNode[], ready: boolean, warnings: string[], classes: string[], trustedProxies: string[], proxyProtocol: boolean};
+        status(request?: {}, node?: string): {settings: IngressSettings, nodes: IngressNode[], ready: boolean, warnings: string[], classes: string[], trustedProxies: string[], proxyProtocol: boolean, ipv6?: boolean};
         /** List the routes of Ingresses and units. Role: viewer. */
         routes(request?: {}, node?: string): {items: IngressRoute[]} & Iterable<IngressRoute>;
         /** Get the requests, errors and latency of the routes. Role: viewer. */
@@ -3578,7 +3572,7 @@ interface Api {
     };
     readonly network: {
         /** Switch the running pod network to another back end. Role: admin. */
-        setBackend(request?: {name?: string, force?: boolean}, node?: string): {config: string, nodes: OverlayNode[], leases: SubnetLease[], warnings: string[]};
+        setBackend(request?: {name?: string, force?: boolean, needsKernel?: boolean}, node?: string): {config: string, nodes: OverlayNode[], leases: SubnetLease[], warnings: string[]};
         /** Start the pod network on all nodes, now and at every boot. Role: admin. */
         enable(request?: {podNetwork?: string}, node?: string): {config: string, nodes: OverlayNode[], leases: SubnetLease[], warnings: string[]};
         /** Get the overlay's configuration, nodes and leases. Role: viewer. */
