@@ -98,7 +98,7 @@ class UpgradeCase(LivedInCase):
 
     def findings(self) -> set[tuple[str, str]]:
         run = self.cluster.ctl("upgrade", "check", "--json", check=False)
-        self.assertTrue(run.stdout, run.stderr)
+        self.assertTrue(run.stdout, run)
         found = json.loads(run.stdout)["findings"]
         self.assertEqual(run.returncode, 1 if found else 0, run.stderr)
         self.assertTrue(all(each["id"] and each["effect"] and each["remedy"] for each in found), found)

@@ -164,7 +164,9 @@ class Stored04(FixtureCase):
         self.start()
         self.api = Api(self.agent.address, None, 8080)
         self.addCleanup(self.api.close)
-        wait_for_api(lambda: self.api.list("Namespace"), 30, "the API")
+        # The stored Node is ready at first, and a deployment would then ask it to pull.
+        self.ctl("node", "cordon", "node-1")
+        wait_for_api(lambda: self.api.get("Node", "node-1")["spec"].get("unschedulable"), 30, "the cordon")
 
     def column(self, command: str, *fields: str) -> list[list[object]]:
         rows = wait_for(lambda: json.loads(self.ctl(*command.split(), "--json", check=False) or "{}").get("items"), 30,
@@ -230,11 +232,12 @@ class Stored05(Stored04):
         self.ctl("app", "undelete", "gone")
         self.assertEqual(self.column("app tasks gone", "task", "schedule"), [["report", NEVER]])
 
-        # The renamed service has kept its setting, and the removed domain its restriction.
+        # The renamed service has kept its setting, and a file that declares the removed domain gets its restriction.
         self.assertEqual(self.settings("moved"), ["front.env.MODE"])
-        self.ctl("app", "domain", "add", "moved", "moved.test", "-s", "front:8080")
-        wait_for(lambda: ["moved.test", ["allow-list"]] in self.column("ingress routes", "host", "restrictions"), 30,
-                 "the restricted route")
+        project(self.root, "moved", front={**STOPPED, "x-quarterdeck-domains": [{"host": "moved.test", "port": 8080}]})
+        self.up("moved")
+        wait_for(lambda: ["moved.test", ["from 10.0.0.0/8"]] in self.column("ingress routes", "host", "restrictions"),
+                 30, "the restricted route")
 
     def test_running_orders_continue(self) -> None:
         self.api.delete("Pod", namespace="stopping", labelSelector="app.kubernetes.io/component=web",
