@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import Quarterdeck
-import Quarterdeck.Models
 
 // The actions on an object: buttons for the first three that apply, and a menu for the others.
 // What is dangerous is always in the menu.

@@ -2,10 +2,11 @@
 """A client of `worker.feed`, which can send any write with a worker's certificate."""
 import io
 import struct
+import zlib
 
 from control_client import ControlClient, decode, encode
 
-WRITE, SYNC, REPLY, PUT, REMOVE, COMMIT, SNAPSHOT = range(1, 8)
+WRITE, SYNC, REPLY, PUT, REMOVE, COMMIT, SNAPSHOT, COMPRESSED = range(1, 9)
 HAS_TTL = 8 | 16
 
 
@@ -27,11 +28,12 @@ class FeedClient(ControlClient):
 
     def __init__(self, address, credentials):
         super().__init__(address, credentials)
-        self.stream = self.call("worker.feed", {"version": 1})["id"]
+        self.stream = self.call("worker.feed", {"version": 3})["id"]
         self.buffer = b""
         self.keys = {}
         while (message := self.receive())[0] != SNAPSHOT:
-            event = io.BytesIO(message[2][5 + 25:])  # skips the outcome, the action, three indexes and a flag
+            payload = zlib.decompress(message[2][4:]) if message[0] == COMPRESSED else message[2]
+            event = io.BytesIO(payload[5 + 25:])  # skips the outcome, the action, three indexes and a flag
             key = read_sized(event).decode()
             self.keys[key] = read_sized(event)
 

@@ -22,8 +22,9 @@ def begin_upgrade(case, *lacked):
 
 
 def findings(case):
-    return [each["id"] for each in json.loads(case.cluster.ctl("upgrade", "check", "--json", check=False).stdout)[
-        "findings"]]
+    run = case.cluster.ctl("cluster", "upgrade", "check", "--json", check=False)
+    assert run.stdout, run.stderr
+    return [each["id"] for each in json.loads(run.stdout)["findings"]]
 
 
 def is_migrated(case):
@@ -31,6 +32,6 @@ def is_migrated(case):
 
 
 def end_upgrade(case):
-    case.cluster.ctl("upgrade", "accept", "--all")
+    case.cluster.ctl("cluster", "upgrade", "accept", "--all")
     wait_for(lambda: is_migrated(case), 30, "the migration")
     case.api.delete("Deployment", "undecided")

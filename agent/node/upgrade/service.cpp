@@ -248,7 +248,8 @@ QList<HealthProblem> Service::problems() const
         found << health::problemOf(
             "upgrade.undecided", HealthProblem::Severity::Warning, {finding.id(), finding.object},
             finding.effect);
-        found.last().remedy = finding.remedy + ". Or run qdctl upgrade accept " + finding.id();
+        found.last().remedy =
+            finding.remedy + ". Or run qdctl cluster upgrade accept " + finding.id();
     }
     return found;
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/backup/cluster_files.h"
-#include "agent/kube/core/system_namespace.h"
 
 #include "agent/cluster/control/disk_space.h"
 #include "agent/cluster/control/file_digest.h"
 #include "agent/cluster/control/peers.h"
 #include "agent/kube/core/storage.h"
+#include "agent/kube/core/system_namespace.h"
 #include "agent/store/encryption/key_directory.h"
 #include "shared/os/files.h"
 #include "shared/os/remove_tree.h"

@@ -250,8 +250,9 @@ Task<> requireDecisions(Client &client)
     for (const upgrade::Finding &each : findings->mid(0, maxListed))
         listed += each.object + ": " + each.effect + ". ";
     co_return require(
-        findings->isEmpty(), "The upgrade needs a decision. " + listed.join(QString()) +
-                                 "For the whole list and what to do, run qdctl upgrade check");
+        findings->isEmpty(),
+        "The upgrade needs a decision. " + listed.join(QString()) +
+            "For the whole list and what to do, run qdctl cluster upgrade check");
 }
 
 Task<> requireVersion(Client &client, QString nodeId, QString version)

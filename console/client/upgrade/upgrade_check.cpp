@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/upgrade/upgrade_check.h"
 
-#include "console/client/kube/client.h"
+#include "console/client/kube/discovery.h"
 #include "console/client/session/calls.h"
 #include "shared/formats/kube/json.h"
 #include "shared/protocol/api/methods/automation_source.h"
@@ -61,11 +61,15 @@ Task<QJsonObject> readSystemNamespace(session::Client &client)
 
 Task<QList<QJsonObject>> readObjects(kubeclient::Client client)
 {
+    QD_CO_TRY_ASSIGN(served, co_await kubeclient::discover(client));
     QList<QJsonObject> objects;
-    for (const QString kind : kCheckedKinds) {
+    for (const QString name : kCheckedKinds) {
+        const kubeclient::ServedKind *const kind = served->find(name);
+        if (!kind)
+            co_return fail(code::notFound, "The cluster does not list the kind " + name);
         const kubeclient::Query query{
-            .labelSelector = kind == u"Secret" ? "owner=quarterdeck" : QString()};
-        QD_CO_TRY_ASSIGN(listing, co_await client.list(*kube::findResource(kind), query));
+            .labelSelector = name == u"Secret" ? "owner=quarterdeck" : QString()};
+        QD_CO_TRY_ASSIGN(listing, co_await client.list(kind->type, query));
         objects += listing->items;
     }
     co_return objects;

@@ -258,7 +258,8 @@ inline constexpr Rule kRules[] = {
      QT_TRANSLATE_NOOP("Health", "To reboot it now, run qdctl update reboot %1")},
     {"upgrade.undecided", "nodeUpdate",
      QT_TRANSLATE_NOOP("Health", "The upgrade waits for a decision on %1"),
-     QT_TRANSLATE_NOOP("Health", "Change it, or accept the effect; see qdctl upgrade check")},
+     QT_TRANSLATE_NOOP("Health", "Change it, or accept the effect; see qdctl cluster upgrade "
+                                 "check")},
     {"node.version", "nodeUpdate", QT_TRANSLATE_NOOP("Health", "%1 runs an older version"),
      QT_TRANSLATE_NOOP("Health", "Upgrade it; qdctl update status %1 shows what it waits for.")},
     {"update.failed", "nodeUpdate", QT_TRANSLATE_NOOP("Health", "%1 failed to update"),

@@ -14,7 +14,7 @@ WITHOUT_CALL = {
     "compose build, compose adopt": "they run programs on this computer, which no permission allows",
     "compose cp, compose replaced": "they copy between this computer and a volume; exec reads and writes files",
     "compose config, compose create, compose pull": "they are parts of compose.up, whose plan shows the result",
-    "upgrade": "provision.upgrade runs the check, and a person decides on its findings",
+    "cluster upgrade": "provision.upgrade runs the check, and a person decides on its findings",
     "pod rolling-update": "it is for ReplicationControllers; kube.apply rolls out a Deployment",
 }
 # The commands whose call has another name. A call is HEADING.NAME in script-calls.md, without "cluster.".

@@ -24,7 +24,7 @@ class Upgrade(KubeCase):
     @proves()
     def test_1_a_new_cluster_has_nothing_to_migrate_and_keeps_its_record(self) -> None:
         self.api.create(pod("limited", container(resources={"limits": {"ephemeral-storage": "1Mi"}})))
-        self.assertEqual(self.cluster.ctl("upgrade", "check").stdout, "Nothing needs a decision.\n")
+        self.assertEqual(self.cluster.ctl("cluster", "upgrade", "check").stdout, "Nothing needs a decision.\n")
         self.api.delete("Pod", "limited", gracePeriodSeconds=0)
         record = self.annotations("Namespace", "kube-system")[RECORD]
         self.kubectl("annotate", "namespace", "kube-system", f"{RECORD}-")
@@ -47,7 +47,7 @@ class Upgrade(KubeCase):
         self.wait_pods("app=batch", 2, bool)
 
         self.assertEqual(findings(self), EXPECTED)
-        check = self.cluster.ctl("upgrade", "check", check=False)
+        check = self.cluster.ctl("cluster", "upgrade", "check", check=False)
         self.assertEqual(check.returncode, 1)
         self.assertIn("Its script will fail where it uses String.prototype.arg", check.stdout)
         wait_for(lambda: self.undecided() == EXPECTED, 30, "the findings in health")
@@ -61,19 +61,19 @@ class Upgrade(KubeCase):
         self.wait_gone("Namespace", "shop")
 
         self.assertIn('Nothing with the ID "banana"',
-                      self.cluster.ctl("upgrade", "accept", UNDECIDED, "banana", check=False).stderr)
+                      self.cluster.ctl("cluster", "upgrade", "accept", UNDECIDED, "banana", check=False).stderr)
         for words in ([], [UNDECIDED, "--all"]):
-            self.assertEqual(self.cluster.ctl("upgrade", "accept", *words, check=False).returncode, 2)
+            self.assertEqual(self.cluster.ctl("cluster", "upgrade", "accept", *words, check=False).returncode, 2)
         self.assertEqual(findings(self), EXPECTED)
 
         self.cluster.ctl("automation", "remove", "greet")
         self.api.delete("Pod", "port", gracePeriodSeconds=0)
-        self.assertIn("will be evicted", self.cluster.ctl("upgrade", "accept", UNDECIDED).stderr)
+        self.assertIn("will be evicted", self.cluster.ctl("cluster", "upgrade", "accept", UNDECIDED).stderr)
         wait_for(lambda: self.undecided() == [EXPECTED[0], EXPECTED[3]], 30, "two findings are left")
         self.assertFalse(is_migrated(self))
         self.assertNotIn(ROLE, self.api.get("Node", "node-1")["metadata"]["labels"])
 
-        self.cluster.ctl("upgrade", "accept", "--all")
+        self.cluster.ctl("cluster", "upgrade", "accept", "--all")
         wait_for(lambda: is_migrated(self) and not self.undecided(), 30, "the migration")
         self.assertEqual(self.api.get("Node", "node-1")["metadata"]["labels"][ROLE], "true")
         self.assertEqual(self.annotations("Service", "web")[ADDRESSES], "node")

@@ -22,7 +22,7 @@ class PublicOverlay(MeshCase):
     def test_it_is_encrypted_if_that_hurts_nothing_or_else_an_admin_chooses(self):
         node = self.console = self.node("server", routers.Network(self.internet), 1)
         self.addCleanup(node.host.attempt, "ip link delete flannel-wg")
-        node.init("--address", node.host.address).start().pair("127.0.0.1")
+        node.init("--address", node.host.address).start().pair(node.host.address)
         self.expect(lambda: '"Ready"' in node.ctl("network", "status", "--json", check=False), 30, "the overlay")
         node.ctl("network", "backend", "vxlan")
 

@@ -93,7 +93,7 @@ def hello(address, identity):
 class Tls(Case):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = LocalCluster(1, "127.0.0.71").start()
+        cls.cluster = LocalCluster(2, "127.0.0.71").start()  # a single voter opens no peer port
         cls.address = cls.cluster.addresses[0]
         cls.state = f"{cls.cluster.dir}/node-1/state"
         ours = Authority(f"{cls.cluster.dir}/ours", f"{cls.state}/pki/ca.crt", f"{cls.state}/pki/ca.key")

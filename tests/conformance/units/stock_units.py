@@ -103,8 +103,8 @@ class BundledEngine(AnyEngine, Case):
         wait_for(lambda: first_message in self.agent_log(), 10, "the message from before the unit engine was up")
         self.node("sh", "-c", "journalctl --sync; kill -KILL $(pgrep -P 1 -x quarterdeck-uni)")
         wait_for(lambda: self.agent_log().count("connected to the unit engine") >= 2, 20, "a message after the restart")
-        with socket.create_connection((self.cluster.base, 2380), timeout=10) as peers:
-            peers.sendall(b"GET /version HTTP/1.1\r\nHost: x\r\n\r\n")
+        with socket.create_connection((self.cluster.base, 7443), timeout=10) as control:
+            control.sendall(b"GET /version HTTP/1.1\r\nHost: x\r\n\r\n")
             wait_for(lambda: "the peer does not use TLS" in self.agent_log("-p", "warning"), 10, "a warning")
         self.assertNotIn("connected to the unit engine", self.agent_log("-p", "warning"))
 

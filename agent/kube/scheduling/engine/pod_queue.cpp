@@ -231,7 +231,7 @@ std::optional<Decision> PodQueue::preemptOrPark(const ClassPtr &podClass, QStrin
     m_withoutVictims.remove(podClass->id);
     if (m_ledger.hasPodsBelow(podClass->priority) && kinds::mayPreempt(m_state, pod->json)) {
         if (upgradeHistoryOf(m_state).awaits(upgrade::Rule::Preemption)) {
-            failure += " Preemption waits for the upgrade to end; see qdctl upgrade check.";
+            failure += " Preemption waits for the upgrade to end; see qdctl cluster upgrade check.";
         } else if (!m_isPreempting && (!nominated.isEmpty() || m_nominees.size() < kMaxNominees)) {
             Ledger::Trial trial(m_ledger);
             reserveForNominees(trial, *podClass);

@@ -38,8 +38,8 @@ Task<> checkUpgrade(Invocation *run)
             run->out().line("  " + visible(each.effect) + u'.');
             run->out().line("  " + visible(each.remedy) + ".\n");
         }
-        run->out().error(
-            "Change each of these objects, or accept its effect with qdctl upgrade accept ID");
+        run->out().error("Change each of these objects, or accept its effect with qdctl cluster "
+                         "upgrade accept ID");
     }
     run->finish(exit_status::failed);
     co_return {};
@@ -56,8 +56,8 @@ Task<> acceptFindings(Invocation *run)
     for (const QString &id : ids) {
         if (std::ranges::count(*findings, id, &upgrade::Finding::id) == 0)
             co_return fail(
-                code::notFound,
-                "Nothing with the ID \"" + id + "\" needs a decision; see qdctl upgrade check");
+                code::notFound, "Nothing with the ID \"" + id +
+                                    "\" needs a decision; see qdctl cluster upgrade check");
     }
     upgrade::Findings chosen = *findings;
     chosen.removeIf(
@@ -91,21 +91,21 @@ QD_COMMAND(126)
 QList<Applet> upgradeApplets()
 {
     return {
-        {.words = {"upgrade", "check"},
+        {.words = {"cluster", "upgrade", "check"},
          .summary = "List what an upgrade to this release would hurt.",
          .details = "Run it with the new qdctl, before the nodes are upgraded. It changes nothing.",
-         .examples = {"qdctl upgrade check"},
+         .examples = {"qdctl cluster upgrade check"},
          .exits = {"1 something needs a decision, or the request failed"},
          .run = runningUpgradeTask(checkUpgrade)},
-        {.words = {"upgrade", "accept"},
-         .summary = "Accept effects that qdctl upgrade check has listed.",
-         .arguments = {{"ID", "as in `qdctl upgrade check`", Argument::Count::Any}},
+        {.words = {"cluster", "upgrade", "accept"},
+         .summary = "Accept effects that qdctl cluster upgrade check has listed.",
+         .arguments = {{"ID", "as in `qdctl cluster upgrade check`", Argument::Count::Any}},
          .options =
              {{"all", {}, "accept all of them"},
               {"yes", {}, "do not ask for confirmation", QLatin1Char('y')}},
          .examples =
-             {"qdctl upgrade accept disk-limits:Deployment/default/cache",
-              "qdctl upgrade accept --all"},
+             {"qdctl cluster upgrade accept disk-limits:Deployment/default/cache",
+              "qdctl cluster upgrade accept --all"},
          .run = runningUpgradeTask(acceptFindings)}};
 }
 

@@ -3,6 +3,7 @@
 #include "console/cli/core/program.h"
 #include "console/client/session/user_profiles.h"
 #include "shared/net/security/join_token.h"
+#include "shared/protocol/api/methods/outside.h"
 #include "tests/support/proof.h"
 #include "tests/unit/shared/rpc/small_cluster.h"
 
@@ -47,7 +48,7 @@ struct Agent {
     std::unique_ptr<rpc::Server> server;
     rpc::CallPtr kept;
     int pairings = 0;
-    QString other; ///< an address that node.list tells of
+    QString other; ///< an address that node.list and node.addresses tell of
 
     explicit Agent(const SmallCluster &cluster)
     {
@@ -72,6 +73,14 @@ struct Agent {
                 items.append(codec::toCbor(node));
             }
             call->reply(QCborMap{{s("revision"), 1}, {s("items"), items}});
+        });
+        methods.add(api::kNodeAddresses.name, Role::Viewer, [this](const rpc::CallPtr &call) {
+            api::Items<api::NodeAddresses> book;
+            if (!other.isEmpty())
+                book.items +=
+                    {.controlPort = other.section(u':', -1).toInt(),
+                     .direct = {other.section(u':', 0, -2)}};
+            call->reply(api::toMap(book));
         });
         methods.add(s("store.set"), Role::Operator, [this](const rpc::CallPtr &call) {
             kept = call; // it dies with the call in its hands

@@ -168,6 +168,10 @@ const Request kRestore{
     .backupId = "20261228-031500",
     .holds = true};
 
+const QString kSystemNamespaceKey = QStringLiteral("/registry/namespaces/kube-system");
+const QByteArray kMigratedNamespace =
+    R"({"metadata": {"annotations": {"quarterdeck/migration": "2027-01-01T00:00:00Z"}}})";
+
 /// One node, which runs the installed version.
 struct FakeCluster : session::Client {
     api::HealthReport health;
@@ -187,6 +191,7 @@ struct FakeCluster : session::Client {
             {"node.list", api::toMap(api::Listing<Node>{1, {node}})},
             {"node.versions",
              api::toMap(api::Items<api::NodeVersions>{{api::NodeVersions{node.id, "0.5.0"}}})},
+            {"store.get", api::toMap(api::StoreContents{{.value = kMigratedNamespace}})},
             {"cluster.health", api::toMap(health)}};
         return QtFuture::makeReadyFuture(Result<QCborMap>(replies.value(method)));
     }
@@ -207,7 +212,7 @@ struct Site : FakeCluster {
     std::shared_ptr<session::UserProfiles> profiles =
         std::make_shared<session::UserProfiles>(directory.filePath("config"));
     QByteArray facts; ///< further lines of the machine 4
-    QMap<QString, QByteArray> keys;
+    QMap<QString, QByteArray> keys{{kSystemNamespaceKey, kMigratedNamespace}};
     QList<Node> nodes{*member(1).node};
     QStringList commands, logins, methods, warnings;
 

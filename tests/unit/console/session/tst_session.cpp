@@ -4,6 +4,7 @@
 #include "console/client/session/pairing.h"
 #include "console/client/session/remote_client.h"
 #include "console/client/session/secret_store.h"
+#include "shared/protocol/api/methods/outside.h"
 #include "tests/support/proof.h"
 #include "tests/support/systems.h"
 #include "tests/unit/shared/rpc/small_cluster.h"
@@ -31,14 +32,13 @@ struct Agent {
     Agent(const SmallCluster &cluster, const QString &id, QStringList *addresses)
         : others(addresses)
     {
-        methods.add(QStringLiteral("node.list"), Role::Viewer, [this](const rpc::CallPtr &call) {
-            QCborArray items;
-            for (const QString &address : *others) {
-                Node node;
-                node.id = node.address = address;
-                items.append(codec::toCbor(node));
-            }
-            call->reply(QCborMap{{QStringLiteral("items"), items}});
+        methods.add(api::kNodeAddresses.name, Role::Viewer, [this](const rpc::CallPtr &call) {
+            api::Items<api::NodeAddresses> book;
+            for (const QString &address : *others)
+                book.items +=
+                    {.controlPort = address.section(u':', -1).toInt(),
+                     .direct = {address.section(u':', 0, -2)}};
+            call->reply(api::toMap(book));
         });
         methods.add(QStringLiteral("wait"), Role::Viewer, [this](const rpc::CallPtr &call) {
             call->onCancel([this] { cancelled = true; });

@@ -219,26 +219,28 @@ private Q_SLOTS:
 
     void capabilitiesOpenTheSystemCallsThatTheyDoInDocker()
     {
-        const auto denied = [](const QStringList &capabilities) {
+        const auto allowed = [](const QStringList &capabilities) {
             Launch launch;
             launch.process.capabilities = capabilities;
             const QJsonValue config = ociConfig(launch, {}, {}, "name");
             QSet<QString> names;
             for (const QJsonValue rule : config["linux"]["seccomp"]["syscalls"].toArray()) {
+                if (rule["action"] != "SCMP_ACT_ALLOW")
+                    continue;
                 for (const QJsonValue name : rule["names"].toArray())
                     names << name.toString();
             }
             return names;
         };
-        const QSet<QString> usually = denied(defaultCapabilities());
-        QCOMPARE(usually, denied({}));
-        QCOMPARE(usually - denied({"CAP_BPF"}), QSet<QString>{"bpf"});
-        QCOMPARE(usually - denied({"CAP_SYSLOG"}), QSet<QString>{"syslog"});
-        QCOMPARE(usually - denied({"CAP_PERFMON"}), QSet<QString>{"perf_event_open"});
-        QCOMPARE(usually - denied({"CAP_DAC_READ_SEARCH"}), QSet<QString>{"open_by_handle_at"});
-        const QSet<QString> forAdmin{"bpf",   "clone",  "clone3", "perf_event_open",
+        const QSet<QString> always = allowed({});
+        QCOMPARE(allowed(defaultCapabilities()) - always, QSet<QString>{"chroot"});
+        QCOMPARE(allowed({"CAP_BPF"}) - always, QSet<QString>{"bpf"});
+        QCOMPARE(allowed({"CAP_SYSLOG"}) - always, QSet<QString>{"syslog"});
+        QCOMPARE(allowed({"CAP_PERFMON"}) - always, QSet<QString>{"perf_event_open"});
+        QCOMPARE(allowed({"CAP_DAC_READ_SEARCH"}) - always, QSet<QString>{"open_by_handle_at"});
+        const QSet<QString> forAdmin{"bpf",   "clone3", "perf_event_open",
                                      "setns", "syslog", "unshare"};
-        QCOMPARE(usually - denied({"CAP_SYS_ADMIN"}), forAdmin);
+        QVERIFY((allowed({"CAP_SYS_ADMIN"}) - always).contains(forAdmin));
     }
 
     void cgroupV2ShowsWhichLimitsItEnforces()

@@ -235,7 +235,7 @@ void TestNode::oneNodeServesAtOnceAndRecoversFromItsDisk()
     QTRY_COMPARE(etcd.state(), QAbstractSocket::ConnectedState);
     QTcpSocket peers;
     peers.connectToHost(one.config.address, 2380);
-    QTRY_COMPARE(peers.state(), QAbstractSocket::ConnectedState);
+    QTRY_COMPARE(peers.error(), QAbstractSocket::ConnectionRefusedError); // it has no peers
     QVERIFY(one.down());
 
     QVERIFY(one.up().has_value());
