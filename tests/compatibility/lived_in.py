@@ -97,7 +97,7 @@ class UpgradeCase(LivedInCase):
                                            for status in each["status"].get("containerStatuses", [])] for each in pods}
 
     def findings(self) -> set[tuple[str, str]]:
-        run = self.cluster.ctl("upgrade", "check", "--json", check=False)
+        run = self.cluster.ctl("cluster", "upgrade", "check", "--json", check=False)
         self.assertTrue(run.stdout, run)
         found = json.loads(run.stdout)["findings"]
         self.assertEqual(run.returncode, 1 if found else 0, run.stderr)
@@ -120,7 +120,7 @@ class UpgradeCase(LivedInCase):
                               check=False).stdout.split()
 
     def accept_and_migrate(self) -> None:
-        self.ctl("upgrade accept --all --yes")
+        self.ctl("cluster upgrade accept --all --yes")
         wait_for_api(self.is_migrated, 60, "the migration ends")
         wait_for(lambda: not self.is_undecided(), 30, "health has no undecided object")
         self.assertEqual(self.findings(), set())
