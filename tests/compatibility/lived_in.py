@@ -129,8 +129,9 @@ class UpgradeCase(LivedInCase):
         self.assertEqual(self.plain_text_files(), [])
         self.assertEqual(self.api.get("Secret", "login")["data"], SECRET)
 
-    def lift_disk_limit(self) -> None:
-        self.kubectl("set", "resources", "deployment/cache", "--limits", "ephemeral-storage=100Mi")
+    def remove_disk_limit(self) -> None:
+        removal = [{"op": "remove", "path": "/spec/template/spec/containers/0/resources"}]
+        self.api.patch("Deployment", "cache", removal, patch_type="json")
         self.kubectl("rollout", "status", "deployment/cache")
         self.await_applications()
         self.assertEqual(HURT & self.findings(), {("script-additions", "Automation/greet")})
@@ -215,7 +216,7 @@ class Rolling(UpgradeCase):
         self.assertFalse(self.is_migrated())
 
     def test_3_the_migration_restarts_and_opens_nothing(self) -> None:
-        self.lift_disk_limit()
+        self.remove_disk_limit()
         with self.undisturbed():
             self.accept_and_migrate()
 
@@ -287,7 +288,7 @@ class FromBackup(UpgradeCase):
         self.assert_no_further_address_serves()
 
     def test_2_the_migration_restarts_and_opens_nothing(self) -> None:
-        self.lift_disk_limit()
+        self.remove_disk_limit()
         before = self.containers()
         self.accept_and_migrate()
         self.assertEqual((self.wrong_pages(), self.containers()), ([], before))
