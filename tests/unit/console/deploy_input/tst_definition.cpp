@@ -364,7 +364,8 @@ private Q_SLOTS:
         Shop shop;
         const QString text =
             kWeb + "  tool: {image: t, profiles: [x], volumes: ['v:/v'], x-quarterdeck-domains: "
-                   "{host: t.test, port: 1}}\nvolumes: {v: }";
+                   "{host: t.test, port: 1}}\nvolumes: {v: }\n"
+                   "x-quarterdeck-full-hostnames: true"; // in a cluster, the claim records that
         ComposeInput all = shop.files("a", {{"compose.yaml", text}});
         all.options.profiles += "x";
         QVERIFY(shop.up(all, {"web"}));
