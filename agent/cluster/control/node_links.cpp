@@ -170,7 +170,9 @@ void NodeLinks::subscribe(
             QStringLiteral("as"), QCborMap{{QStringLiteral("role"), security::roleName(role)}});
     const QString name = nameOf(nodeId);
     const auto told = [this, nodeId, name, feed, answer](const Result<QCborMap> &result) {
-        if (!result) {
+        if (!result && result.error().code == code::notFound) {
+            answer(fail(Error(result.error()).as(code::unsupported).during(name)));
+        } else if (!result) {
             answer(fail(lostNode(result.error(), lostSentence(name))));
         } else {
             m_links[nodeId].feeds.insert(result->value(QLatin1String("sub")).toInteger(), feed);

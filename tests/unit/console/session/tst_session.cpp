@@ -32,6 +32,9 @@ struct Agent {
     Agent(const SmallCluster &cluster, const QString &id, QStringList *addresses)
         : others(addresses)
     {
+        methods.add(QStringLiteral("node.list"), Role::Viewer, [](const rpc::CallPtr &call) {
+            call->reply(QCborMap{{QStringLiteral("items"), QCborArray()}});
+        });
         methods.add(api::kNodeAddresses.name, Role::Viewer, [this](const rpc::CallPtr &call) {
             api::Items<api::NodeAddresses> book;
             for (const QString &address : *others)
