@@ -11,7 +11,9 @@
 #include "agent/operations/core/leader.h"
 #include "agent/operations/trash/engine/records.h"
 #include "shared/formats/kube/status.h"
+#include "shared/net/rpc/serve.h"
 #include "shared/os/files.h"
+#include "shared/protocol/api/methods/health.h"
 #include "tests/simulation/operations/pods.h"
 
 namespace qd::opsim {
@@ -169,6 +171,9 @@ Agent::Agent(const Machine &machine, size_t appliedEntries)
         .kubelet = kubelet,
         .trash = trash,
         .runtime = runtime});
+    // A workflow that has planned work replaces this.
+    rpc::serve(
+        methods, api::kNodeWork, [](const auto &call) { call.reply(api::Items<PlannedWork>()); });
     methods.add("etcdctl.set", security::Role::Admin, [this](const rpc::CallPtr &call) {
         const QString key = call->params().value(0).toString();
         const QByteArray value = call->params().value(1).toByteArray();

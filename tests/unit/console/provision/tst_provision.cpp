@@ -422,7 +422,7 @@ private Q_SLOTS:
 
     void aResumedUpgradeWaitsForTheProblemThatStoppedIt()
     {
-        FakeMachines fake{.identity = "archive=0.5.0\nvoter={\"clusterId\": \"c\"}"};
+        FakeMachines fake{.identity = "agent=0.5.0\ncli=0.5.0\nvoter={\"clusterId\": \"c\"}"};
         FakeCluster cluster;
         Run run({Action::Upgrade, {"1"}}, fake.environment(), &cluster);
         const TaskHandle first = run.apply().spawn(&run, ignore);
