@@ -43,6 +43,13 @@ def upgrade_node(cluster: LocalCluster, node: int) -> None:
 
     cluster.in_node(node, "mount", "--bind", str(agent.parent), str(installed))
     cluster.in_node(node, "systemctl", "daemon-reexec")
-    os.kill(old, signal.SIGTERM)
-    new = wait_for(lambda: {cluster.agent_pid(node)} - {0, old}, 60, "the new agent").pop()
-    assert os.path.samefile(f"/proc/{new}/exe", agent)
+    if node in cluster.worker_numbers or cluster.voters == 1:
+        os.kill(old, signal.SIGTERM)
+    else:  # as the guide says; only a requested restart keeps the sockets of the cluster's DNS open
+        cluster.ctl("raft", "restart", f"node-{node}", timeout=180)
+
+    def runs_new_agent() -> bool:
+        with contextlib.suppress(OSError):
+            return os.path.samefile(f"/proc/{cluster.agent_pid(node)}/exe", agent)
+        return False
+    wait_for(runs_new_agent, 60, "the new agent")

@@ -43,6 +43,12 @@ class UpgradeCase(LivedInCase):
     @classmethod
     def unpack(cls) -> None:
         subprocess.run(["tar", "--extract", "--file", FIXTURE], cwd=cls.root, check=True)
+        for node in NODES:  # on a busy machine, an agent's restart outlasts the 5 s of a local cluster
+            cls.update_json(f"node-{node}/node.json", presenceTtl=60)
+
+    @classmethod
+    def update_json(cls, path: str, **fields: object) -> None:
+        (cls.root / path).write_text(json.dumps({**json.loads((cls.root / path).read_text()), **fields}))
 
     def get(self, node: int, port: int, path: str, host: str) -> str:
         """The page at the node's address, or the error."""
@@ -270,10 +276,6 @@ class FromBackup(UpgradeCase):
                         addresses=cls.cluster.addresses[:1])
         cls.start()
         cls.import_server()
-
-    @classmethod
-    def update_json(cls, path: str, **fields: object) -> None:
-        (cls.root / path).write_text(json.dumps({**json.loads((cls.root / path).read_text()), **fields}))
 
     def assert_no_further_address_serves(self) -> None:
         self.assertEqual({each for each in self.open_ports()

@@ -73,7 +73,7 @@ class LivedInCase(KubeCase):
 
     @classmethod
     def start(cls) -> None:
-        cls.cluster.start("--presence-ttl", "60")
+        cls.cluster.start()
         for node in range(1, cls.cluster.count + 1):  # a pull of an unknown image fails at once
             cls.cluster.in_node(node, "sh", "-c", "echo nameserver 127.0.0.1 >/etc/resolv.conf")
         cls.api = cls.client()
