@@ -32,11 +32,13 @@ API_VERSIONS = {
     "StorageClass": "storage.k8s.io/v1",
     **dict.fromkeys(["Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding"], "rbac.authorization.k8s.io/v1"),
     "Lease": "coordination.k8s.io/v1", "APIService": "apiregistration.k8s.io/v1",
-    "Job": "batch/v1", "EndpointSlice": "discovery.k8s.io/v1", "NetworkPolicy": "networking.k8s.io/v1"}
+    "Job": "batch/v1", "EndpointSlice": "discovery.k8s.io/v1", "NetworkPolicy": "networking.k8s.io/v1",
+    "Ingress": "networking.k8s.io/v1"}
 CLUSTER_KINDS = ("Namespace", "Node", "ClusterRole", "ClusterRoleBinding", "PersistentVolume", "StorageClass",
                  "CustomResourceDefinition", "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration",
                  "APIService", "RuntimeClass", "PriorityClass", "CertificateSigningRequest")
-PLURALS = {"Endpoints": "endpoints", "NetworkPolicy": "networkpolicies", "StorageClass": "storageclasses"}
+PLURALS = {"Endpoints": "endpoints", "NetworkPolicy": "networkpolicies", "StorageClass": "storageclasses",
+           "Ingress": "ingresses"}
 PATCH_TYPES = {"merge": "application/merge-patch+json", "strategic": "application/strategic-merge-patch+json",
                "json": "application/json-patch+json", "apply": "application/apply-patch+yaml"}
 

@@ -5,6 +5,7 @@ import subprocess
 
 import sample_images
 from compose_sides import DOCKER_COMPOSE, IDLE, BothSidesCase
+from kube_case import service
 from qdtest import main, program, proves
 
 SERVER = {"image": "busybox", "command": ["sh", "-c", IDLE], "restart": "always"}
@@ -144,8 +145,11 @@ class Adopt(BothSidesCase):
     @proves()
     def test_a_taken_port_stops_nothing(self) -> None:
         self.start("clash", {**SIMPLE, "services": {"web": SIMPLE["services"]["web"] | {"ports": ["8096:80"]}}})
-        self.sh("qdctl compose -p holder up")
-        self.addCleanup(self.sh, "qdctl compose -p holder down")
+        holder = service("holder", 8096, type="LoadBalancer")
+        holder["metadata"]["annotations"] = {"quarterdeck/port-check": "off"}  # Docker has the port on this node
+        self.api.create(holder)
+        self.addCleanup(self.api.delete, "Service", "holder")
+        self.wait_object("Service", "holder", lambda each: each["status"]["conditions"])
         self.assertIn("Port 8096/TCP is in use by Service", self.sh("qdctl compose adopt --dry-run", 1))
         self.assertEqual(self.state(), "running always")
 
