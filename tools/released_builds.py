@@ -47,6 +47,8 @@ def build() -> None:
             "-DBUILD_TESTING=OFF", f"-DCMAKE_CXX_COMPILER={COMPILER}")
     run("ninja", "-C", "build", "-j", os.environ.get("QD_JOBS") or str(len(os.sched_getaffinity(0))),
         *PACKAGED_PROGRAMS)
+    # The release's agent takes an older file for a downgrade, and then closes its sockets when it restarts.
+    os.utime(tree / "build/bin/quarterdeckd", (0, 0))
     shutil.rmtree(tree / "built", ignore_errors=True)
     shutil.copytree(tree / "build/bin", tree / "built/bin", symlinks=True)
     script = tree / "packaging/build.sh"  # no host installs the console
