@@ -463,6 +463,7 @@ UiDialog {
             }
         }
         ErrorText {
+            objectName: "deploy.error"
             Layout.fillWidth: true
             // The cause of a failed build is at the end of its log.
             text: Array.of(dialog.showsFields ? helper.error : "", flow.error).join("\n").trim()

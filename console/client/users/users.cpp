@@ -106,6 +106,9 @@ Task<Invitation> inviteConfined(session::Client &client, Request request, QStrin
     request.ttl = request.ttl == 0 ? 90 * kDaySeconds : request.ttl;
     request.namespaces.removeDuplicates();
     QD_CO_TRY(checkConfined(request));
+    // Only an admin may list the tokens. Anyone else must be refused before the first change.
+    auto listing = fromFuture(session::call(client, api::kAccessTokens));
+    QD_CO_TRY(co_await listing);
     QD_CO_TRY_ASSIGN(hosts, co_await readVoterHosts(client));
     QD_CO_TRY_ASSIGN(endpoint, co_await fromFuture(session::call(client, api::kKubeEndpoint)));
     QD_CO_TRY_ASSIGN(ca, co_await fromFuture(session::call(client, api::kAccessRotation)));

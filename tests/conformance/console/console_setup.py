@@ -139,7 +139,7 @@ class Running(IngressCase, DeployCase):
                        shell=True, cwd=self.files / "Shop", check=True)
         self.web.routes["Shop"] = self.serve_git
         start = ["click #applications.deploy", "click button Git", f"type {self.web.url}/Shop"]
-        self.play(*start, SUBMIT, "await WORD is required", "picture git")
+        self.play(*start, SUBMIT, "await #deploy.error", "await WORD is required", "picture git")
         self.assertEqual(self.cluster.items("automation", "list"), [])
         self.play(*start, *fill(secrets="WORD=sesame"), SUBMIT, "await #application.page",
                   "click #application.page.closeDetails", *start, SUBMIT, "await shop/shop exists")
