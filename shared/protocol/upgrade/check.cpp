@@ -149,7 +149,8 @@ Findings checkWorkloads(const History &history, const Objects &objects)
         if (history.lacked(Rule::DiskLimits) && hasDiskLimit(pod))
             found +=
                 {"disk-limits", name, "A pod that exceeds its disk limits will be evicted",
-                 "Raise or remove its ephemeral-storage limit or its emptyDir's sizeLimit"};
+                 "Remove its ephemeral-storage limit or sizeLimit, or see that it fits and accept "
+                 "this"};
         if (history.lacked(Rule::Preemption) && priorityOfWorkload(pod, classes) < topPriority)
             found +=
                 {"preemption", name,
