@@ -231,8 +231,7 @@ RowLayout {
 
                 width: grid.width
                 session: form.session
-                domains: form.isForm || form.isCompose
-                         && form.values.domain || ""
+                domains: (form.isForm || form.isCompose) && form.values.domain || ""
                 onAccepted: form.accepted()
             }
             UiCheck {

@@ -232,7 +232,7 @@ class OneNode(IsolationCase):
         make_earlier(self, "old", "old")
         self.compose("down")
 
-        self.project("old", volumes, a={**SERVER, "volumes": ["books:/books"], "expose": [80],
+        self.project("old", volumes, a={**server(1), "volumes": ["books:/books"], "expose": [8080],
                                         "labels": ["traefik.http.routers.a.rule=Host(`old.test`)"]})
         said = self.compose("up", "--yes", status=1)
         for part in ("a public route for old.test", "shared with holder/books", "--accept-changes"):
