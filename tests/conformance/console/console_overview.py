@@ -111,8 +111,8 @@ class Situations(SampleCluster):
     def test_8_the_time_slider_replays_the_picture(self) -> None:
         alive, dead = "await node-3 · Running", "await node-3 · Down"
         # Health does not wait for a replica that is starting, and the console loads the pods after it.
-        replicas = [f"await shop/web · Running · {each['spec']['nodeName']}"
-                    for each in self.wait_pods("app.kubernetes.io/component=web", 2, namespace="shop")]
+        pods = self.wait_pods("app.kubernetes.io/component=web", 2, namespace="shop")
+        replicas = [f"await shop/web · Running · {each['spec']['nodeName']}" for each in pods]
         console = self.open_console(
             "await Cluster health: Healthy", *replicas, "picture before", dead, "gone · active · node-3", "click #rewind",
             "await Recording, not live", "go overview", "click #timeSlider", "key Home", alive,
