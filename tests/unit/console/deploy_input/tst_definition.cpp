@@ -436,6 +436,19 @@ private Q_SLOTS:
             "web: image web:1, was web:2; empties KEY; a.test: the domain is removed");
     }
 
+    void aSummaryNamesAHostThatMovesToANewIngress()
+    {
+        Shop shop;
+        QVERIFY(shop.up(kWeb) && shop.route({"a.test"}));
+        const QJsonObject old = shop.object("Ingress/shop-https");
+        QJsonObject moved = old;
+        kube::setAt(moved, "metadata.name", "other");
+        const QList<SummaryLine> lines =
+            summarize({{deploy::Change::Create, moved}, {deploy::Change::Delete, old, old}});
+        QCOMPARE(lines.size(), 1);
+        QCOMPARE(lines.first().text(), "a.test: its route changes");
+    }
+
     void aPlanShowsOnlyPlainVariables()
     {
         Shop shop;
