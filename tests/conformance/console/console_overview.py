@@ -114,8 +114,8 @@ class Situations(SampleCluster):
         pods = self.wait_pods("app.kubernetes.io/component=web", 2, namespace="shop")
         replicas = [f"await shop/web · Running · {each['spec']['nodeName']}" for each in pods]
         console = self.open_console(
-            "await Cluster health: Healthy", *replicas, "picture before", dead, "gone · active · node-3", "click #rewind",
-            "await Recording, not live", "go overview", "click #timeSlider", "key Home", alive,
+            "await Cluster health: Healthy", *replicas, "picture before", dead, "gone · active · node-3",
+            "click #rewind", "await Recording, not live", "go overview", "click #timeSlider", "key Home", alive,
             "await Cluster health: Healthy", "picture start", "key End", dead, "picture screen")
         before = console.await_text("before")
         time.sleep(5)  # kInitialSnapshotMs: a recording may start anywhere in its first five seconds
