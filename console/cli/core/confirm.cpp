@@ -12,6 +12,16 @@ bool wasTypedAtPrompt()
     return os::isForegroundCommand();
 }
 
+Result<void> obtainConsent(Invocation &run, const session::Losses &losses, const QString &question)
+{
+    const bool canAsk = !run.json() && wasTypedAtPrompt();
+    QD_TRY(session::requireConsent(
+        losses, canAsk || run.values().has("yes"), session::ConsentBy::Flag));
+    if (!confirmLosses(run, losses, question))
+        return fail(code::cancelled, "Cancelled");
+    return {};
+}
+
 bool confirmAtPrompt(Invocation &run, const QString &question)
 {
     if (run.values().has(QStringLiteral("yes")) || run.json() || !wasTypedAtPrompt())

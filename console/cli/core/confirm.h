@@ -2,6 +2,7 @@
 #pragma once
 
 #include "console/cli/core/invocation.h"
+#include "console/client/api/consent.h"
 #include "console/client/api/lost_sites.h"
 
 namespace qd::cli {
@@ -9,8 +10,12 @@ namespace qd::cli {
 /// False in a script.
 bool wasTypedAtPrompt();
 
-/// Asks `question` if the command was typed at a shell prompt, without --yes or --json. A script
-/// is never asked, and gets true.
+/// For what no command can undo. Succeeds if there are no `losses`, with --yes, or if the user
+/// agrees to `question` at a shell prompt. Without a terminal, or with --json, it needs --yes.
+Result<void> obtainConsent(Invocation &run, const session::Losses &losses, const QString &question);
+
+/// For what can be undone. Asks `question` if the command was typed at a shell prompt, without
+/// --yes or --json. A script is never asked, and gets true.
 bool confirmAtPrompt(Invocation &run, const QString &question);
 
 /// Prints the `losses` to stderr, except with --json, and then asks likewise if there are any.
