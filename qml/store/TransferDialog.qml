@@ -30,12 +30,13 @@ UiDialog {
         transfer.subject = key;
         path.text = transfer.importing ? "" : transfer.model.suggestedPath(key);
         target.clear();
+        secrets.checked = false;
         transfer.open();
         path.edit();
     }
     function act(): void {
         if (!transfer.importing) {
-            transfer.model.exportTo(path.text, transfer.subject);
+            transfer.model.exportTo(path.text, transfer.subject, secrets.checked);
             transfer.close();
         } else if (transfer.model.planned) {
             transfer.model.apply();
@@ -76,6 +77,14 @@ UiDialog {
             nameFilters: [qsTr("JSON files (*.json)")]
             onEdited: transfer.model.forget()
             onAccepted: transfer.act()
+        }
+        UiCheck {
+            id: secrets
+
+            objectName: "transferSecrets"
+            width: parent.width
+            visible: !transfer.importing && ["/", "/registry"].includes(transfer.subject)
+            text: qsTr("Include Secrets, unencrypted")
         }
         FormLabel {
             visible: target.visible

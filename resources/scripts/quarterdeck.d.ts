@@ -1835,8 +1835,8 @@ interface Store {
     rm(key: string, options?: StoreRemoveOptions): StoreEntry;
     /** Returns the retained events of a key. */
     history(key?: string, options?: {recursive?: boolean}): StoreHistory;
-    /** Returns a subtree as a JSON string for `import`. */
-    export(key?: string): string;
+    /** Returns a subtree as a JSON string for `import`. It names Secrets in `omittedSecrets`, unless you ask for them. */
+    export(key?: string, options?: {includeSecrets?: boolean}): string;
     /** Writes an export, given as a JSON string or as the parsed object. */
     import(text: string | object, options?: ImportOptions): ImportResult;
     /** Passes each event of a key to the callback. */

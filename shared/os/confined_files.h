@@ -20,9 +20,9 @@ inline Result<void> checkSize(const QString &path, const QByteArray &bytes)
 }
 
 Result<QByteArray> read(const QString &path);
-/// Replaces the file atomically, and keeps its mode.
-Result<void> write(const QString &path, const QByteArray &bytes);
-Result<void> append(const QString &path, const QByteArray &bytes);
+/// Replaces the file atomically. It keeps its mode, unless only its owner may read it from now on.
+Result<void> write(const QString &path, const QByteArray &bytes, bool isPrivate = false);
+Result<void> append(const QString &path, const QByteArray &bytes, bool isPrivate = false);
 /// {name, isDirectory, isFile, isSymbolicLink, size, modified}
 Result<QJsonValue> describe(const QString &path);
 /// Each entry as describe() returns it, sorted by name.

@@ -3,6 +3,7 @@
 
 #include "shared/base/invalid.h"
 #include "shared/base/random.h"
+#include "shared/os/file_status.h"
 #include "shared/os/files.h"
 #include "shared/os/libc/file_flags.h"
 #include "shared/os/text_file.h"
@@ -104,7 +105,7 @@ Result<QByteArray> read(const QString &path)
     return fail(reason.during(QStringLiteral("Cannot read ") + path).as(bytes.error().code));
 }
 
-Result<void> write(const QString &path, const QByteArray &bytes)
+Result<void> write(const QString &path, const QByteArray &bytes, bool isPrivate)
 {
     QD_TRY(checkSize(path, bytes));
     QD_TRY_ASSIGN(entry, findEntry(path));
@@ -115,9 +116,10 @@ Result<void> write(const QString &path, const QByteArray &bytes)
         require(!exists || S_ISREG(old.st_mode), path + QStringLiteral(" is not a regular file")));
     // replaceFile() follows links.
     const QByteArray temporary = ".qd-" + SystemRandom::bytes(8).toHex();
-    const FileDescriptor file(
-        ::openat(parent, temporary, O_WRONLY | O_CREAT | O_EXCL | kNoLinks, exists ? 0600 : 0666));
-    if (file.isValid() && (!exists || ::fchmod(file.get(), old.st_mode & 0777) == 0) &&
+    const mode_t allowed = isPrivate ? 0700 : 0777;
+    const FileDescriptor file(::openat(
+        parent, temporary, O_WRONLY | O_CREAT | O_EXCL | kNoLinks, exists ? 0600 : 0666 & allowed));
+    if (file.isValid() && (!exists || ::fchmod(file.get(), old.st_mode & allowed) == 0) &&
         writeAll(file.get(), bytes) && ::fsync(file.get()) == 0 &&
         ::renameat(parent, temporary, parent, entry->name) == 0)
         return {};
@@ -126,10 +128,12 @@ Result<void> write(const QString &path, const QByteArray &bytes)
     return failure;
 }
 
-Result<void> append(const QString &path, const QByteArray &bytes)
+Result<void> append(const QString &path, const QByteArray &bytes, bool isPrivate)
 {
     QD_TRY(checkSize(path, bytes));
     QD_TRY_ASSIGN(file, openRegular(path, O_WRONLY | O_APPEND | O_CREAT));
+    if (isPrivate)
+        QD_TRY(makePrivate(file->get()));
     if (!writeAll(file->get(), bytes))
         return systemError(u"Cannot write", path);
     return {};

@@ -68,7 +68,7 @@ Result<QByteArray> read(const QString &path)
     return readFileBytes(path, kMaxFileBytes);
 }
 
-Result<void> write(const QString &path, const QByteArray &bytes)
+Result<void> write(const QString &path, const QByteArray &bytes, bool isPrivate)
 {
     QD_TRY(checkSize(path, bytes));
     QD_TRY_ASSIGN(parents, pinParents(path));
@@ -77,6 +77,8 @@ Result<void> write(const QString &path, const QByteArray &bytes)
         how.security = securityOf(*old);
     else if (old.error().code != code::notFound)
         return fail(old.error());
+    if (isPrivate)
+        how.security = securityFor(0600);
     // replaceFile() follows links.
     const QString temporary =
         QFileInfo(path).dir().filePath(".qd-" + SystemRandom::bytes(8).toHex());
@@ -90,7 +92,7 @@ Result<void> write(const QString &path, const QByteArray &bytes)
     return failure;
 }
 
-Result<void> append(const QString &path, const QByteArray &bytes)
+Result<void> append(const QString &path, const QByteArray &bytes, bool)
 {
     QD_TRY(checkSize(path, bytes));
     QD_TRY_ASSIGN(parents, pinParents(path));

@@ -25,6 +25,9 @@ bool isMissing(const QString &path);
 Result<QStringList> namesInDirectory(const QString &path);
 /// The permission bits that a file gets on a node. Windows has none, so see looksExecutable().
 int modeForNode(const QString &path);
+/// If `file` is a regular file, takes all rights from everyone but its owner. On Windows, where a
+/// file has the access rules of its directory, it does nothing.
+Result<void> makePrivate(int file);
 /// The absolute path with its links resolved, as far as it exists. On Windows, it rejects devices,
 /// alternate streams, and \\SERVER, which even a look at would contact.
 Result<QString> resolveLinks(const QString &path);

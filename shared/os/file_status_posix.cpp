@@ -41,6 +41,17 @@ Result<FileStatus> statusOf(const QString &path)
     return fromStat(about);
 }
 
+Result<void> makePrivate(int file)
+{
+    struct stat about {};
+    if (::fstat(file, &about) != 0)
+        return errnoFailure();
+    const bool isShared = S_ISREG(about.st_mode) && (about.st_mode & (S_IRWXG | S_IRWXO)) != 0;
+    if (isShared && ::fchmod(file, about.st_mode & S_IRWXU) != 0)
+        return errnoFailure();
+    return {};
+}
+
 bool isMissing(const QString &path)
 {
     return ::access(QFile::encodeName(path).constData(), F_OK) != 0 && errno == ENOENT;

@@ -40,6 +40,11 @@ Result<FileStatus> statusOf(const QString &path)
     return file.isValid() ? statusOf(file.get()) : systemError(u"Cannot inspect", path);
 }
 
+Result<void> makePrivate(int)
+{
+    return {};
+}
+
 bool isMissing(const QString &path)
 {
     return !openNative(path).isValid() && errno == ENOENT;

@@ -10,6 +10,7 @@
 #include "shared/protocol/api/methods/membership.h"
 #include "shared/protocol/api/methods/quorum.h"
 #include "shared/protocol/api/methods/store.h"
+#include "shared/protocol/model/secret_keys.h"
 
 #include <QJsonDocument>
 #include <QJsonObject>

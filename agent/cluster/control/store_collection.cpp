@@ -2,6 +2,7 @@
 #include "agent/cluster/control/store_collection.h"
 
 #include "agent/cluster/control/store_methods.h"
+#include "shared/protocol/model/secret_keys.h"
 
 namespace qd::control {
 namespace {

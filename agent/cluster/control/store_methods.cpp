@@ -6,6 +6,7 @@
 #include "shared/base/log.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/store.h"
+#include "shared/protocol/model/secret_keys.h"
 
 #include <algorithm>
 
@@ -310,12 +311,6 @@ QString canonicalKey(const QString &key)
             kept.append(part);
     }
     return QLatin1Char('/') + kept.join(QLatin1Char('/'));
-}
-
-bool isKubeSecret(const QString &key)
-{
-    return key == QLatin1String("/registry/secrets") ||
-           key.startsWith(QLatin1String("/registry/secrets/"));
 }
 
 void addStoreMethods(rpc::Methods &methods, store::StoreClient &store)

@@ -16,7 +16,5 @@ StoreEntry entryOf(const store::Node &node);
 QList<StoreEntry> descendants(const store::Node &node);
 /// Absolute, without empty, "." and ".." segments.
 QString canonicalKey(const QString &key);
-/// Whether a canonical key is at or below /registry/secrets, which viewers cannot read.
-bool isKubeSecret(const QString &key);
 
 } // namespace qd::control

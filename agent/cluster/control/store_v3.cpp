@@ -6,6 +6,7 @@
 #include "shared/base/string_utils.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/kv.h"
+#include "shared/protocol/model/secret_keys.h"
 
 namespace qd::control {
 namespace {
@@ -16,12 +17,6 @@ constexpr size_t kKvRowValueBytes = 256;
 /// A live page with longer keys would not fit a frame.
 constexpr size_t kKvNameBytes = 4096;
 constexpr int kKvRelistMs = 200;
-
-/// Kubernetes stores Secrets below PREFIX/secrets/, and the prefix is configurable.
-bool isKvSecret(std::string_view key)
-{
-    return key.find("/secrets/") != std::string_view::npos;
-}
 
 QString kvLeaseText(qint64 id)
 {

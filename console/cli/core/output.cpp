@@ -3,6 +3,7 @@
 
 #include "shared/base/json_text.h"
 #include "shared/base/terminal_filter.h"
+#include "shared/os/file_status.h"
 #include "shared/os/libc/libc.h"
 #include "shared/os/terminal.h"
 
@@ -58,6 +59,7 @@ Output Output::standard()
     Output out(to(stdout, writeError), toStderr, colours);
     out.m_session = to(unfiltered(stdout), writeError);
     out.m_writeError = writeError;
+    out.m_isStandard = true;
     if (libc::isTerminal(stderr) && qgetenv("TERM") != "dumb")
         out.setProgressBar(std::make_shared<ProgressBar>(to(unfiltered(stderr)), stderrColumns));
     return out;
@@ -78,6 +80,14 @@ void Output::json(const QJsonObject &object)
 void Output::jsonLine(const QJsonObject &object)
 {
     m_out(compactJson(m_mark ? m_mark(object) : object) + '\n');
+}
+
+void Output::makePrivate()
+{
+    if (!m_isStandard)
+        return;
+    if (const auto made = os::makePrivate(STDOUT_FILENO); !made)
+        error("Warning: other users may read the secrets in the output: " + made.error().text());
 }
 
 void Output::error(const QString &sentence)

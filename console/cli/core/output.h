@@ -38,6 +38,8 @@ public:
     void bytes(const QByteArray &bytes) { m_out(bytes); }
     void json(const QJsonObject &object);
     void jsonLine(const QJsonObject &object);
+    /// Call it before printing a secret. If stdout is a file, only its owner may then read it.
+    void makePrivate();
     /// "qdctl: sentence" on stderr; a full stop is added where none is.
     void error(const QString &sentence);
     /// The output of an interactive remote session, which may control the terminal.
@@ -72,6 +74,7 @@ private:
     std::shared_ptr<int> m_writeError = std::make_shared<int>(0); ///< shared with the sinks
     std::shared_ptr<ProgressBar> m_bar;
     bool m_terminal;
+    bool m_isStandard = false;
     bool m_stale = false;
     JsonFilter m_mark;
 };

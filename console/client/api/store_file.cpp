@@ -3,6 +3,7 @@
 
 #include "shared/base/nesting_limits.h"
 #include "shared/formats/codec/codec.h"
+#include "shared/protocol/model/secret_keys.h"
 
 #include <QJsonArray>
 #include <QJsonDocument>
@@ -18,6 +19,7 @@ const QString kKey = QStringLiteral("key");
 const QString kValue = QStringLiteral("value");
 const QString kDir = QStringLiteral("dir");
 const QString kTtl = QStringLiteral("ttl");
+const QString kOmittedSecrets = QStringLiteral("omittedSecrets");
 
 QString relative(const QString &key, const QString &base)
 {
@@ -116,7 +118,7 @@ bool standsBelowAKey(const QString &key, const QMap<QString, const StoreEntry *>
 
 } // namespace
 
-StoreFile storeFileOf(const StoreAnswer &read)
+StoreFile storeFileOf(const StoreAnswer &read, bool includesSecrets)
 {
     StoreFile out;
     out.key = read.entry.key;
@@ -126,7 +128,15 @@ StoreFile storeFileOf(const StoreAnswer &read)
     const bool isImplied = read.entry.dir && read.entry.ttl <= 0 && !all.isEmpty();
     if (!isImplied && out.key != QLatin1String("/"))
         all.prepend(read.entry);
+
+    const bool omitsSecrets = !includesSecrets && !isKubeSecret(out.key);
     for (StoreEntry &entry : all) {
+        if (omitsSecrets && isKubeSecret(entry.key)) {
+            if (!entry.dir)
+                out.omittedSecrets.append(entry.key);
+            continue;
+        }
+        out.hasSecrets = out.hasSecrets || isKubeSecret(entry.key);
         entry.key = relative(entry.key, out.key);
         out.entries.append(entry);
     }
@@ -138,12 +148,14 @@ QByteArray toText(const StoreFile &file)
     QJsonArray entries;
     for (const StoreEntry &entry : file.entries)
         entries.append(entryJson(entry));
-    const QJsonObject json{
+    QJsonObject json{
         {QStringLiteral("format"), kFormat},
         {QStringLiteral("version"), kVersion},
         {kKey, file.key},
         {QStringLiteral("index"), file.index},
         {QStringLiteral("entries"), entries}};
+    if (!file.omittedSecrets.isEmpty())
+        json.insert(kOmittedSecrets, QJsonArray::fromStringList(file.omittedSecrets));
     return QJsonDocument(json).toJson(QJsonDocument::Indented);
 }
 
@@ -167,6 +179,7 @@ Result<StoreFile> storeFileFrom(const QByteArray &text)
     StoreFile out;
     out.key = absolute({}, json.value(kKey).toString());
     out.index = json.value(QLatin1String("index")).toInteger();
+    out.omittedSecrets = json.value(kOmittedSecrets).toVariant().toStringList();
     const QJsonArray entries = json.value(QLatin1String("entries")).toArray();
     for (qsizetype i = 0; i < entries.size(); ++i) {
         const auto entry = entryFrom(entries.at(i), i + 1);

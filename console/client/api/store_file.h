@@ -12,10 +12,13 @@ struct StoreFile {
     qint64 index = 0; ///< of the store, then
     /// Keys relative to `key`; an empty one is `key` itself. Parents stand before their children.
     QList<StoreEntry> entries;
+    QStringList omittedSecrets = {}; ///< their whole keys
+    bool hasSecrets = false;         ///< set only by storeFileOf()
 };
 
 /// What was read of a key, recursively. Hidden keys are not read, and so are not in the file.
-StoreFile storeFileOf(const StoreAnswer &read);
+/// Secrets are in it only on request: with `includesSecrets`, or if the key itself is theirs.
+StoreFile storeFileOf(const StoreAnswer &read, bool includesSecrets = false);
 QByteArray toText(const StoreFile &file);
 /// Error code::badInput with what is wrong where.
 Result<StoreFile> storeFileFrom(const QByteArray &text);

@@ -22,6 +22,7 @@ namespace qd::definition {
 namespace {
 
 constexpr QLatin1String kIndexFile("quarterdeck.json");
+constexpr mode_t kPrivateFile = 0600;
 
 /// Its paths are relative to its own directory.
 struct BundleIndex {
@@ -85,9 +86,12 @@ writeForDocker(const Definition &definition, const QDir &target, const QStringLi
     const QString env = directory.filePath(".env");
     QD_TRY_ASSIGN(
         own, QFileInfo::exists(env) ? readFileBytes(env, kMaxConfigFileBytes) : QByteArray());
-    QD_TRY(replaceFile(env, *own + docker->envSection.toUtf8()));
+    // The project's own file keeps its mode, because a container may mount it.
+    const auto mode = QFileInfo::exists(env) ? std::nullopt : std::optional(kPrivateFile);
+    QD_TRY(replaceFile(env, *own + docker->envSection.toUtf8(), mode));
     if (!docker->overrides.isEmpty())
-        QD_TRY(replaceFile(directory.filePath(docker->overridesName), docker->overrides.toUtf8()));
+        QD_TRY(replaceFile(
+            directory.filePath(docker->overridesName), docker->overrides.toUtf8(), kPrivateFile));
     return docker->warnings;
 }
 
@@ -206,11 +210,11 @@ Result<QStringList> writeBundle(const Definition &definition, const QString &dir
         for (const QJsonObject &object : definition.objects)
             text += "---\n" + kube::toYaml(object);
         index.files += "manifests.yaml";
-        QD_TRY(replaceFile(target.filePath(index.files[0]), text.toUtf8()));
+        QD_TRY(replaceFile(target.filePath(index.files[0]), text.toUtf8(), kPrivateFile));
     } else if (source.origin == origin::kText) {
         index.isPasted = true;
         index.files += "compose.yaml";
-        QD_TRY(replaceFile(target.filePath(index.files[0]), source.text.toUtf8()));
+        QD_TRY(replaceFile(target.filePath(index.files[0]), source.text.toUtf8(), kPrivateFile));
     } else {
         warnings = writeProject(source.compose, target, index);
     }
@@ -221,7 +225,8 @@ Result<QStringList> writeBundle(const Definition &definition, const QString &dir
     }
     // It comes last, so that an incomplete export cannot be deployed.
     QD_TRY(replaceFile(
-        target.filePath(kIndexFile), QJsonDocument(api::toMap(index).toJsonObject()).toJson()));
+        target.filePath(kIndexFile), QJsonDocument(api::toMap(index).toJsonObject()).toJson(),
+        kPrivateFile));
     return warnings;
 }
 

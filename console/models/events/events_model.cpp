@@ -244,7 +244,7 @@ void EventsModel::exportTo(const QUrl &file)
                 : QStringList{"time", "severity", "kind", "subject", "node", "message", "count"};
     const QByteArray text =
         isAudit() ? exportedRows(*m_audit, fields) : exportedRows(*m_events, fields);
-    if (const auto saved = replaceFile(path, text); !saved) {
+    if (const auto saved = replaceFile(path, text, 0600); !saved) {
         Q_EMIT failed(tr("Cannot write %1").arg(path), saved.error().cause->text());
         return;
     }

@@ -44,7 +44,7 @@ void JournalExport::begin(const QString &path, const QString &form)
     m_trouble.clear();
     m_result.clear();
     m_path = expandHome(trimmed);
-    auto file = FileReplacement::begin(m_path);
+    auto file = FileReplacement::begin(m_path, 0600);
     if (!file)
         return stopAfter(file.error());
     m_file.emplace(std::move(*file));

@@ -39,7 +39,7 @@ Tone::Value toneOf(State state)
 /// What went wrong; empty = nothing did.
 QString writeFile(const QString &path, const QByteArray &text)
 {
-    const auto saved = replaceFile(path, text);
+    const auto saved = replaceFile(path, text, 0600);
     return saved ? QString() : saved.error().cause->text();
 }
 
@@ -86,7 +86,7 @@ QString StoreTransfer::suggestedPath(const QString &key) const
     return QStringLiteral("~/%1.json").arg(name.isEmpty() ? QStringLiteral("store") : name);
 }
 
-void StoreTransfer::exportTo(const QString &path, const QString &key)
+void StoreTransfer::exportTo(const QString &path, const QString &key, bool includesSecrets)
 {
     if (!m_client || m_busy)
         return;
@@ -97,7 +97,7 @@ void StoreTransfer::exportTo(const QString &path, const QString &key)
     request.recursive = true;
     request.quorum = true;
     session::ClusterApi(*m_client).storeRead(request).then(whileAlive(
-        this, [this, key, file = wholePath(path),
+        this, [this, key, includesSecrets, file = wholePath(path),
                round = m_round](const Result<session::StoreAnswer> &answer) {
             if (round != m_round)
                 return;
@@ -107,9 +107,12 @@ void StoreTransfer::exportTo(const QString &path, const QString &key)
                 Q_EMIT failed(what, answer.error().text());
                 return;
             }
-            const session::StoreFile exported = session::storeFileOf(*answer);
+            const session::StoreFile exported = session::storeFileOf(*answer, includesSecrets);
             if (const QString why = writeFile(file, session::toText(exported)); !why.isEmpty())
                 Q_EMIT failed(what, QStringLiteral("%1: %2").arg(file, why));
+            else if (!exported.omittedSecrets.isEmpty())
+                Q_EMIT done(tr("Exported %1 to %2, without the Secrets that the file names (%3)")
+                                .arg(key, file, QString::number(exported.omittedSecrets.size())));
             else
                 Q_EMIT done(tr("Exported %2 to %3 (entries: %1)")
                                 .arg(exported.entries.size())

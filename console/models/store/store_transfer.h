@@ -42,7 +42,8 @@ public:
     int unshown() const { return m_unshown; }
 
     /// A path such as ~/app.json.
-    Q_INVOKABLE void exportTo(const QString &path, const QString &key);
+    Q_INVOKABLE void
+    exportTo(const QString &path, const QString &key, bool includesSecrets = false);
     /// `target` empty: where it was exported from.
     Q_INVOKABLE void plan(const QString &path, const QString &target);
     Q_INVOKABLE void apply();

@@ -642,7 +642,9 @@
                 return freeze({ from: lines[0].from, to: lines[0].to, events: events });
             },
             /** A subtree as text of JSON, for import. */
-            export: function (key) { return __host.exportStore(key || "/"); },
+            export: function (key, options) {
+                return __host.exportStore(key || "/", Boolean(options && options.includeSecrets));
+            },
             /** Writes an export; with {plan: true} only says what it would change. */
             import: function (text, options) {
                 const wish = options || {};

@@ -18,6 +18,7 @@
 #include "console/scripting/host/container_text.h"
 #include "console/scripting/host/handover.h"
 #include "console/scripting/host/kube_stream.h"
+#include "console/scripting/host/script_system.h"
 #include "console/scripting/host/workflows.h"
 #include "shared/async/while_alive.h"
 #include "shared/base/json_text.h"
@@ -547,7 +548,7 @@ QString ScriptBridge::importImage(const QString &path, const QString &name)
                 : QString();
 }
 
-QString ScriptBridge::exportStore(const QString &key)
+QString ScriptBridge::exportStore(const QString &key, bool includesSecrets)
 {
     session::StoreGet request;
     request.key = key;
@@ -555,7 +556,12 @@ QString ScriptBridge::exportStore(const QString &key)
     request.quorum = true;
     const auto read = halt<session::StoreAnswer>(
         [this, request] { return session::ClusterApi(m_client).storeRead(request); });
-    return read ? QString::fromUtf8(session::toText(session::storeFileOf(*read))) : QString();
+    if (!read)
+        return {};
+    const session::StoreFile file = session::storeFileOf(*read, includesSecrets);
+    if (file.hasSecrets)
+        m_engine.m_system->makeFilesPrivate();
+    return QString::fromUtf8(session::toText(file));
 }
 
 QString ScriptBridge::importStore(const QString &text, const QString &target, bool write)

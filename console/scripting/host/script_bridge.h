@@ -58,7 +58,7 @@ public:
     /// Blocks until the archive is imported, and returns the last progress line.
     Q_INVOKABLE QString importImage(const QString &path, const QString &name);
     /// A subtree as a file of JSON.
-    Q_INVOKABLE QString exportStore(const QString &key);
+    Q_INVOKABLE QString exportStore(const QString &key, bool includesSecrets);
     /// What a file would change below `target` (empty: where it comes from), and, with `write`,
     /// what has been written: {steps: [{key, state, why}], written, failed: [{key, why}]}.
     Q_INVOKABLE QString importStore(const QString &file, const QString &target, bool write);

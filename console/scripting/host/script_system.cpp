@@ -184,8 +184,8 @@ Result<void> ScriptSystem::change(const QString &verb, const QString &path, cons
         return os::confined::remove(*target);
     if (verb == u"makeDirectory")
         return os::confined::makeDirectory(*target);
-    return verb == u"append" ? os::confined::append(*target, bytes)
-                             : os::confined::write(*target, bytes);
+    return verb == u"append" ? os::confined::append(*target, bytes, m_writesPrivately)
+                             : os::confined::write(*target, bytes, m_writesPrivately);
 }
 
 int ScriptSystem::request(

@@ -28,6 +28,8 @@ public:
 
     bool isIdle() const { return m_requests.isEmpty(); }
     void cancelAll();
+    /// The script has exported Secrets, and any file that it writes from now on may hold them.
+    void makeFilesPrivate() { m_writesPrivately = true; }
     const Permissions &permissions() const { return m_permissions; }
     Result<QString> permitPath(const PermissionKind &kind, const Result<QString> &resolved);
     Result<void> permitHost(const QUrl &url, int defaultPort);
@@ -59,6 +61,7 @@ private:
     QNetworkAccessManager *m_network = nullptr;
     QHash<int, QNetworkReply *> m_requests; ///< null for one that a dry run has skipped
     int m_nextId = 1;
+    bool m_writesPrivately = false;
 };
 
 } // namespace qd::scripting

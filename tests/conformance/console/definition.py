@@ -67,6 +67,7 @@ class Settings(DefinitionCase):
         shutil.rmtree(Path(self.cluster.dir, "keep"))
         exported = f"{self.cluster.dir}/exported"
         self.app("export", "keep", exported)
+        self.assertEqual([Path(exported, name).stat().st_mode & 0o077 for name in (".", "quarterdeck.json")], [0, 0])
         self.refused("--replace", "import", exported)
         self.refused("Available: domain.keep.test", "reset", "keep", "web.typo")
         self.app("reset", "keep", "web.replicas", "web.env.MODE")

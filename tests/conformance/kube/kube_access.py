@@ -8,6 +8,7 @@ import os
 import ssl
 import subprocess
 import unittest.mock
+from pathlib import Path
 
 from certificates import NEW_KEY, openssl
 from control_client import ControlClient
@@ -108,6 +109,46 @@ class KubeAccess(KubeCase):
         operator = self.client(role="operator")
         self.assertTrue(self.may(operator, verb="*", resource="*"))
         self.assertEqual(operator.get("Secret", "password")["data"], {"password": PASSWORD})
+
+    @proves()
+    def test_an_export_has_secrets_only_on_request(self):
+        file = Path(self.cluster.dir, "all.json")
+        file.touch(0o644)
+        omitted = self.cluster.ctl("store", "export", "-o", str(file)).stderr
+        self.assertIn(SECRET_KEY, omitted)
+        self.assertIn(SECRET_KEY, json.loads(file.read_text())["omittedSecrets"])
+        self.assertNotIn(PASSWORD, file.read_text())
+        self.assertEqual(file.stat().st_mode & 0o777, 0o600)
+        plan = self.cluster.ctl("store", "import", str(file), "--json")
+        self.assertIn("omits Secrets", plan.stderr)
+        self.assertNotIn("/registry/secrets", plan.stdout)
+        for words in (["--include-secrets"], ["/registry/secrets/default"]):
+            self.assertIn(PASSWORD, self.cluster.ctl("store", "export", *words).stdout)
+
+    @proves()
+    def test_a_script_exports_secrets_only_on_request_and_into_private_files(self):
+        directory = Path(self.cluster.dir, "script")
+        directory.mkdir()
+        Path(directory, "export.js").write_text(
+            f'files.writeText("{directory}/plain", cluster.store.export());\n'
+            f'files.writeText("{directory}/all", cluster.store.export("/", {{includeSecrets: true}}));')
+        self.cluster.ctl("run", f"--allow-write={directory}", f"{directory}/export.js")
+        self.assertNotIn(PASSWORD, Path(directory, "plain").read_text())
+        self.assertIn(PASSWORD, Path(directory, "all").read_text())
+        self.assertEqual(Path(directory, "all").stat().st_mode & 0o777, 0o600)
+
+    @proves()
+    def test_output_with_a_secret_makes_its_file_private(self):
+        file = Path(self.cluster.dir, "output")
+        for command, mode in (("kubeconfig", 0o600), ("store export --include-secrets", 0o600),
+                              (f"store get {SECRET_KEY}", 0o600), ("kv export --include-secrets", 0o600),
+                              ("access invite ann", 0o600), ("cluster token --kind worker", 0o600),
+                              ("node list", 0o644)):
+            with file.open("w") as output:
+                file.chmod(0o644)
+                subprocess.run([program("qdctl"), "--config", f"{self.cluster.dir}/console", *command.split()],
+                               stdout=output, timeout=60, check=True)
+            self.assertEqual(file.stat().st_mode & 0o777, mode, command)
 
     @proves()
     def test_a_viewer_finds_no_secret_in_the_store(self):

@@ -78,6 +78,9 @@ class KvState(Case):
             self.assertIn(b"need the role operator", self.ctl("kv", *words, role="viewer", status=1))
         for words in (["ls", "--json"], ["ls", "/registry/secret", "--json"], ["export"], ["export", "/"]):
             self.assertNotRegex(self.ctl("kv", *words, role="viewer"), b"secrets|hunter2")
+        self.assertNotIn(b"hunter2", self.ctl("kv", "export"))
+        for words in (["--include-secrets"], ["/registry/secrets/"]):
+            self.assertIn(b"hunter2", self.ctl("kv", "export", *words))
         export = self.ctl("kv", "export", "/first")
         self.assertIn(b"operator", self.ctl("kv", "import", "-", "--yes", role="viewer", stdin=export, status=1))
 

@@ -34,6 +34,7 @@ void issue(Invocation &run)
     run.then(
         run.call(api::kClusterToken, request),
         [&run, isDefaultRole, isWorker](const session::IssuedToken &issued) {
+            run.out().makePrivate();
             if (isDefaultRole)
                 run.out().note(QStringLiteral("The token has the read-only role viewer. For more, "
                                               "add --role operator or --role admin."));

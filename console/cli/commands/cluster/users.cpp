@@ -21,6 +21,7 @@ Task<> inviteUser(Invocation &run)
     if (values.has("namespace"))
         request.namespaces = values.all("namespace").join(u',').split(u',');
     QD_CO_TRY_ASSIGN(invitation, co_await users::invite(run.client(), request, connectedTo));
+    run.out().makePrivate();
     run.succeed(api::toMap(*invitation).toJsonObject(), invitation->text);
     co_return {};
 }

@@ -158,6 +158,7 @@ void inspectContainer(Invocation &run)
     run.then(
         run.call(api::kContainerInspect, request, kContainerCall),
         [&run](const api::ContainerDetails &details) {
+            run.out().makePrivate(); // it includes the environment
             run.out().json(
                 {{"container", codec::toJson(details.container)},
                  {"details", QJsonValue::fromVariant(

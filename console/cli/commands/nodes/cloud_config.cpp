@@ -157,6 +157,7 @@ QList<Applet> cloudConfigApplets()
         makeApplet(
             "cloud-config get", "Print the user data that a node boots with.", {node}, "node-2",
             [](Invocation &run) {
+                run.out().makePrivate();
                 callAndPrint(run, api::kCloudConfigGet, {run.values().text("NODE")}, printUserData);
             }),
         set,

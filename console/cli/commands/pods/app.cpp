@@ -164,6 +164,8 @@ Task<> runApp(Invocation *run, QString columns)
     auto reply = co_await applications::callByName(context, operation, *request);
     QD_CO_TRY(reply);
     printWarnings(run->out(), kube::stringsAt(*reply, "warnings"));
+    if (run->values().has("reveal"))
+        run->out().makePrivate();
     if (listsVariables)
         reply = QJsonObject{{"items", reply->value("variables")}};
     if (run->json())
@@ -239,6 +241,7 @@ Task<> transferDump(Invocation *run, QString verb)
     if (verb == u"dump" && isStandard) {
         QD_CO_TRY(require(!run->json(), "--json needs a FILE for the dump"));
         request->remove("file");
+        run->out().makePrivate();
         context.output = [run](const QByteArray &bytes) {
             run->out().bytes(bytes);
             finishIfOutputFailed(*run);

@@ -88,6 +88,8 @@ Applet taskApplet(
                 if (!reply)
                     return run.fail(reply.error());
                 printWarnings(run.out(), kube::stringsAt(*reply, "warnings"));
+                if (reply->contains("secret"))
+                    run.out().makePrivate();
                 run.json() ? run.out().json(*reply) : printTaskReply(run, *reply, columns);
                 if (run.applet().words.last() != u"follow" || !reply->contains("output"))
                     return run.finish();

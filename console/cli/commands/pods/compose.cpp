@@ -54,6 +54,7 @@ Task<> composeConfig(Invocation *run, compose::Project project)
     QD_CO_TRY_ASSIGN(list, objectListOf(*run, project));
     if (values.has("quiet"))
         co_return {};
+    run->out().makePrivate(); // the variables are filled in
     const QJsonObject file = values.has("format") ? compose::mergedFileOf(project) : project.model;
     if (values.text("format") == u"json")
         run->out().json(file);

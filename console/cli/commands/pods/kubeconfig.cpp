@@ -77,6 +77,7 @@ void runKubeconfig(Invocation &run)
 {
     if (run.values().has("server") && !run.values().text("server").startsWith(u"https://"))
         return run.wrongUsage("--server must be a URL such as https://127.0.0.1:6443.");
+    run.out().makePrivate();
     if (const auto context = kubeclient::openContextOf(run.client());
         context && context->path.isEmpty()) {
         const QUrl server(context->server);

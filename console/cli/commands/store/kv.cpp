@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/protocol/api/methods/kv.h"
+#include "console/cli/commands/store/exported_secrets.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/store_answer.h"
 #include "console/cli/core/table.h"
 #include "shared/os/text_file.h"
+#include "shared/protocol/model/secret_keys.h"
 
 #include <QJsonDocument>
 
@@ -44,6 +46,8 @@ void listKvKeys(Invocation &run)
 void getKvKey(Invocation &run)
 {
     const api::KvRange range = kvRangeOf(run, "KEY", false);
+    if (isKvSecret(range.key.toStdString()))
+        run.out().makePrivate();
     run.then(run.call(api::kKvList, range), [&run, range](const auto &page) {
         if (page.items.isEmpty())
             return run.fail({code::notFound, "Key not found: " + QString::fromUtf8(range.key)});
@@ -66,8 +70,20 @@ void getKvKey(Invocation &run)
 
 void exportKvKeys(Invocation &run)
 {
-    auto lines = session::openStream(run.client(), api::kKvRead, kvRangeOf(run, "PREFIX", true));
-    followLines(run, std::move(lines), [&run](QJsonObject line) {
+    const api::KvRange range = kvRangeOf(run, "PREFIX", true);
+    const bool includesSecrets =
+        run.values().has(kIncludeSecrets) || isKvSecret(range.key.toStdString());
+    if (includesSecrets)
+        run.out().makePrivate();
+
+    const auto omitted = std::make_shared<QStringList>();
+    QObject::connect(
+        &run, &Invocation::finished, &run, [&run, omitted] { printOmittedSecrets(run, *omitted); });
+    auto lines = session::openStream(run.client(), api::kKvRead, range);
+    followLines(run, std::move(lines), [&run, includesSecrets, omitted](QJsonObject line) {
+        const auto entry = codec::fromJson<KvEntry>(line);
+        if (!includesSecrets && entry && isKvSecret(entry->key.toStdString()))
+            return omitted->append(entry->name);
         if (!line.contains("key")) {
             line.insert("format", kKvFormat);
             line.insert("version", 1);
@@ -184,9 +200,9 @@ QList<Applet> kvApplets()
          .run = listKvLeases},
         {.words = {"kv", "export"},
          .summary = "Print the v3 keys of one revision as JSON lines for `kv import`.",
-         .details = "A viewer's export has no keys that contain /secrets/.",
+         .details = "Keys that contain /secrets/ are named and omitted, unless PREFIX contains it.",
          .arguments = {prefix},
-         .options = {revision},
+         .options = {revision, includeSecretsOption()},
          .examples = {"qdctl kv export /app/"},
          .json = false,
          .run = exportKvKeys},

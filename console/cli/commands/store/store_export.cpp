@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/cli/commands/store/exported_secrets.h"
 #include "console/cli/core/invocation.h"
 #include "console/client/api/store_file.h"
 #include "shared/os/replace_file.h"
@@ -12,12 +13,16 @@ void write(Invocation &run, const session::StoreFile &exported)
 {
     const QByteArray text = session::toText(exported);
     const QString path = run.values().text(kOut);
+    printOmittedSecrets(run, exported.omittedSecrets);
     if (path.isEmpty()) {
+        if (exported.hasSecrets)
+            run.out().makePrivate();
         run.out().bytes(text);
         run.finish();
         return;
     }
-    if (const auto saved = replaceFile(path, text); !saved) {
+    // Any key may hold a password.
+    if (const auto saved = replaceFile(path, text, 0600); !saved) {
         run.fail(saved.error());
         return;
     }
@@ -36,7 +41,7 @@ void exportKeys(Invocation &run)
     request.quorum = true;
     run.showProgress({QStringLiteral("Exporting ") + request.key});
     run.then(run.api().storeRead(request), [&run](const session::StoreAnswer &answer) {
-        write(run, session::storeFileOf(answer));
+        write(run, session::storeFileOf(answer, run.values().has(kIncludeSecrets)));
     });
 }
 
@@ -48,11 +53,14 @@ Applet storeExportApplet()
     Applet applet;
     applet.words = QStringList{"store", "export"};
     applet.summary = "Export a subtree as JSON for `store import`.";
-    applet.details = "Hidden keys (names that begin with _) are not exported. For the v3 keyspace, "
-                     "use\n`qdctl kv export`.";
+    applet.details =
+        "Secrets are named and omitted, unless KEY is at or below /registry/secrets. Hidden keys\n"
+        "(names that begin with _) are not exported. For the v3 keyspace, use `qdctl kv export`.";
     applet.arguments = {
         {"KEY", "root of the subtree (default: /)", Argument::Count::Optional, true}};
-    applet.options = {{kOut, "FILE", "write to FILE instead of standard output", QLatin1Char('o')}};
+    applet.options = {
+        {kOut, "FILE", "write to FILE, which only you can read", QLatin1Char('o')},
+        includeSecretsOption()};
     applet.examples = QStringList{"qdctl store export /app", "qdctl store export -o all.json"};
     applet.json = false;
     applet.run = exportKeys;

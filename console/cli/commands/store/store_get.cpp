@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/store_answer.h"
+#include "shared/protocol/model/secret_keys.h"
 
 namespace qd::cli {
 namespace {
@@ -30,6 +31,8 @@ void get(Invocation &run)
     request.key = run.values().text(QStringLiteral("KEY"));
     request.quorum = run.values().has(QStringLiteral("quorum"));
     run.then(run.api().storeRead(request), [&run](const session::StoreAnswer &answer) {
+        if (isKubeSecret(answer.entry.key))
+            run.out().makePrivate();
         print(run, answer);
     });
 }

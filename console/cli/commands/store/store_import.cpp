@@ -108,6 +108,10 @@ void import(Invocation &run)
     const auto file = fileOf(run);
     if (!file)
         return;
+    if (!file->omittedSecrets.isEmpty())
+        run.out().note(
+            QStringLiteral("The export omits Secrets (%1). Those of this cluster stay as they are.")
+                .arg(file->omittedSecrets.size()));
     const QString to = run.values().text(QStringLiteral("to"));
     run.then(
         session::plannedImport(run.client(), *file, to.isEmpty() ? file->key : to),
