@@ -327,6 +327,7 @@ Result<Project> convert(const Options &options, const Files &files)
         convertService(context, survey, model, service.first);
     if (!context.isPortable)
         convertRoutes(context, survey, model);
+    pinClaims(context, survey);
     annotateClaims(context, survey, model);
     model["name"].text();
     for (const char *section : {"networks", "volumes", "secrets", "configs"}) {

@@ -56,10 +56,8 @@ QString claim(Workload &w, const QString &name, bool isExternal = false, const V
             w.context.flag(wish) ? "true" : "false");
     else if (name == kProjectClaim && replicatesDirectories(w))
         kube::setEntry(object, "metadata.annotations", "quarterdeck/replicated", "true");
-    if (w.survey.hasNodeData && w.context.flag(defined["x-quarterdeck-replicated"]))
-        w.context.warn(defined, "This volume cannot fail over: the project uses a path on a node");
-    if (w.survey.hasNodeData)
-        kube::setEntry(object, "metadata.annotations", "quarterdeck/pinned", "true");
+    if (w.context.flag(defined["x-quarterdeck-replicated"]))
+        w.survey.replicatedClaims.try_emplace(name, &defined);
     if (!isExternal && !w.survey.taken.contains("PersistentVolumeClaim/" + name))
         w.addObject("PersistentVolumeClaim", name, object);
     return volume(w, "persistentVolumeClaim", {{"claimName", name}});

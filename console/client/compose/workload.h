@@ -23,6 +23,7 @@ struct Survey {
     QString inPlaceNode;     ///< see composepod::kInPlace
     std::set<QString> taken; ///< the names of objects and the published ports so far
     std::map<QString, QString> claimOwners;
+    std::map<QString, const Value *> replicatedClaims; ///< with their definitions in the model
     std::map<QString, QString> converted;
 
     /// A directory that another project holds.
@@ -95,6 +96,8 @@ QString addDriverVolume(Workload &workload, const Value &source);
 /// The source of the pod's next volume, a tmpfs with these mount options.
 QJsonObject tmpfsSource(Workload &workload, const Value &at, const QStringList &options);
 void convertStorage(Workload &workload);
+/// After all services: keeps the claims on their node whose services depend on a path there.
+void pinClaims(Context &context, const Survey &survey);
 /// The place of a local path in the project's claim; empty for a path on the node.
 QString projectPath(const Context &context, const Value &source);
 
