@@ -16,6 +16,6 @@ ConfirmDialog {
     manyTitle: qsTr("Reboot these nodes?")
     text: dialog.sites.warning
           + qsTr("Each node waits for the reboot lock, drains and reboots, whatever its strategy "
-                 + "and window. Evicted pods lose their emptyDir data.")
+                 + "and window. The emptyDir data of evicted pods goes to the trash.")
     actText: qsTr("Reboot")
 }

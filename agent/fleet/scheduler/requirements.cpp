@@ -260,6 +260,18 @@ void applyRunOnce(
             QStringLiteral("Unit %1: RunOnce=true needs a service with Type=oneshot").arg(unit)});
 }
 
+QStringList stateDirectoriesOf(const QString &unitName, const unitfile::UnitFile &file)
+{
+    QStringList names;
+    for (const QString &value : file.values("Service", "StateDirectory")) {
+        if (value.isEmpty())
+            names.clear();
+        for (const QString &entry : value.split(u' ', Qt::SkipEmptyParts))
+            names += expanded(entry.section(u':', 0, 0), unitName); // NAME[:LINK]
+    }
+    return names;
+}
+
 } // namespace
 
 bool globMatches(const QString &pattern, const QString &name)
@@ -310,6 +322,7 @@ readRequirements(const QString &unitName, const unitfile::UnitFile &file, QList<
             }
         }
     }
+    out.stateDirectories = stateDirectoriesOf(unitName, file);
     applyGlobal(out);
     applyRunOnce(unitName, file, out, problems);
     if (problems && out.autonomous == true && !isAutonomous(out, true))

@@ -37,6 +37,7 @@ struct Requirements {
     qint64 movesOnFailure = 0; ///< to so many other machines at most, when it fails where it is
     qint64 moveDelay = 10;     ///< seconds from the first failure to the move
     std::optional<bool> autonomous = {}; ///< runs without a quorum; empty: the cluster setting
+    QStringList stateDirectories = {};   ///< StateDirectory=; their files do not move with it
 
     bool operator==(const Requirements &) const = default;
 };

@@ -98,6 +98,7 @@ private:
     Task<> weighAdoptedRuns();
     bool waitsForDiskSpace() const;
     Task<> releaseSandbox(bool keepsData);
+    Task<> trashEmptyDirs();
     Task<> pull(QJsonObject container);
     Task<> start(Action action);
     Task<> fillVolumes(QString imageRoot, QList<VolumeMount> mounts, VolumeDirectories kept);

@@ -152,7 +152,7 @@ struct RestoreRun {
     {
         const Item &item = source.item;
         if (item.reason == reason::kContainer) {
-            const QString volume = item.name.left(40) + u'-' + item.id;
+            const QString volume = item.name.left(40).replace(u'/', u'-') + u'-' + item.id;
             QD_CO_TRY(co_await take(source, QString(), volume));
             restore.notes += "Its files of " + item.volume + " are the volume " + volume + " on " +
                              catalog.nodeNames().value(source.machineId);

@@ -47,6 +47,14 @@ inline const QString kSpentBudgetReason = kBudgetReason + " that is used up";
 /// Starts the reason of a pod whose end would complete the deletion of its claim.
 inline const QString kDeletedClaimReason = QStringLiteral("its claim is deleted");
 
+/// Part of the reason of a pod or unit that starts without some of its files on another node.
+inline const QString kStartsEmptyReason = QStringLiteral("it starts without the files in ");
+
+inline bool leavesData(const UnitMove &move)
+{
+    return move.reason.contains(kStartsEmptyReason);
+}
+
 /// A pod is Blocked only if it has no controller or a deleted claim, and the drain is not forced.
 inline bool needsForce(const UnitMove &move)
 {

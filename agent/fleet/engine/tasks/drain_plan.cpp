@@ -151,12 +151,20 @@ private:
     }
     void leaves(UnitMove &move, const Choice &choice)
     {
-        move = setOut(m_view.units.value(move.unit), choice.node);
+        const PlannedUnit unit = m_view.units.value(move.unit);
+        move = setOut(unit, choice.node);
         if (move.state == State::Moving)
             m_underWay[kindOf(move.unit)].append(move.unit);
-        m_out.moves.reasons.insert(
-            move.unit, QStringLiteral("Moved from %1 by a drain. %2")
-                           .arg(m_snapshot.nameOf(move.from), choice.sentence));
+
+        const QString from = m_snapshot.nameOf(move.from);
+        QString origin = QStringLiteral("Moved from %1 by a drain").arg(from);
+        if (const QStringList &state = unit.need.stateDirectories; !state.isEmpty()) {
+            const QString left = kStartsEmptyReason + "its StateDirectory= " + state.join(", ") +
+                                 ", which stay on " + from;
+            move.reason += (move.reason.isEmpty() ? "" : "; ") + left;
+            origin += "; " + left;
+        }
+        m_out.moves.reasons.insert(move.unit, origin + ". " + choice.sentence);
     }
 
     const ClusterView &m_view;

@@ -112,6 +112,8 @@ bool ShiftSearch::stays(const QString &unit, const Requirements &need) const
 {
     if (need.global || (need.runOnce && !need.isOver) || packs(need, m_view.policy))
         return true;
+    if (!need.stateDirectories.isEmpty()) // an even load is not worth a start without its files
+        return true;
     const auto known = m_view.units.constFind(unit);
     return need.movesOnFailure > 0 && known != m_view.units.constEnd() &&
            known->health == Health::Failed;

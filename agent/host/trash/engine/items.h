@@ -17,14 +17,14 @@ inline const QString kPruned = QStringLiteral("pruned");   ///< it was a fenced 
 /// Left by a move. Version 0.3 gave this reason also to data that a restore had replaced, so it
 /// does not show that the data exists elsewhere: see RedundantItems.
 inline const QString kMoved = QStringLiteral("moved");
-inline const QString kReplaced = QStringLiteral("replaced"); ///< by a restore
-inline const QString kContainer = QStringLiteral("container");
+inline const QString kReplaced = QStringLiteral("replaced");   ///< by a restore
+inline const QString kContainer = QStringLiteral("container"); ///< or a pod's emptyDir
 } // namespace reason
 
 struct Item {
     QString id;
     QString reason;
-    QString name; ///< the claim's "NAMESPACE/NAME", or the container's name
+    QString name; ///< "NAMESPACE/NAME" of the claim or pod, or the container's name
     QString volume = {};
     QString claimUid = {};
     QString capacity = {};

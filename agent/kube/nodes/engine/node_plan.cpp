@@ -8,6 +8,7 @@
 #include "agent/kube/nodes/engine/node_object.h"
 #include "agent/kube/scheduling/engine/fit.h"
 #include "agent/kube/scheduling/engine/volume_needs.h"
+#include "shared/formats/kube/empty_dirs.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/protocol/model/pod_move.h"
 
@@ -328,8 +329,6 @@ planDrain(const State &state, const Object &node, int atOnce, bool isForced, boo
                 kDeletedClaimReason + (hasCsiVolume(state, *pod)
                                            ? ", so its CSI driver may delete the data"
                                            : ", so its volume goes to the trash");
-        else if (hasVolumeOfType(*pod, u"emptyDir"))
-            step.move.reason = QStringLiteral("the data in its emptyDir volumes is deleted");
         else if (hasVolumeOfType(*pod, u"ephemeral"))
             step.move.reason = QStringLiteral("its ephemeral volumes are deleted");
         else if (followsVolume)
@@ -365,6 +364,10 @@ planDrain(const State &state, const Object &node, int atOnce, bool isForced, boo
             !step.move.reason.startsWith(kBudgetReason) && !kinds::budgetsOf(state, *pod).empty())
             step.move.reason =
                 kBudgetReason + (step.move.reason.isEmpty() ? "" : ": ") + step.move.reason;
+        if (const QStringList names = trashedEmptyDirsOf(pod->json);
+            !names.isEmpty() && step.move.state != UnitMove::State::Blocked)
+            step.move.reason += (step.move.reason.isEmpty() ? "" : "; ") + kStartsEmptyReason +
+                                "its emptyDir " + names.join(", ") + ", which go to the trash";
         steps.push_back(step);
     }
     return steps;

@@ -255,6 +255,8 @@ TrashEntry rowOf(const State &state, const Entry &entry, const NodeNames &nodes)
             row.directories += nodes.value(machineId) + u':' + locationOf(item);
         if (entry.kind == u"copy")
             row.message = originOf(item);
+        else if (entry.kind == u"container")
+            row.message = "the files of " + item.volume;
     }
     for (const Deleted &record : entry.objects) {
         if (row.objects.size() < kMaxListed)
