@@ -9,10 +9,12 @@ UiDialog {
 
     required property ConsoleSession session
     readonly property TaskPlan plan: dialog.session.fleet.plan
+    property string subject // the ID of the node, or the name of the unit
     readonly property bool known: dialog.plan.phase === TaskPlan.Known
     readonly property bool drains: dialog.plan.kind === "drain"
     readonly property bool rollsOut: dialog.plan.kind === "rollout"
     readonly property bool losesPods: Array.from(list.model ?? []).some(move => move.isLost)
+    readonly property bool losesSites: dialog.plan.losses.length > 0
     readonly property var words: ({
             "drain": qsTr("Moves pods, volumes and units to other nodes and cordons the node. "
                           + "DaemonSets, global units and units that cannot run elsewhere stay."),
@@ -36,12 +38,18 @@ UiDialog {
         dialog.ask("rollout", unit, text);
     }
     function ask(kind: string, id: string, text: string): void {
+        dialog.subject = id;
         atOnce.text = "1";
         span.text = "";
         canary.text = "";
         dialog.plan.ask(kind, id, text);
         dialog.open();
         cancelButton.forceActiveFocus(Qt.TabFocusReason);
+    }
+    function proceed(): void {
+        const amount = Number(span.text);
+        dialog.plan.begin(amount * 60, Math.max(1, Number(atOnce.text)), amount,
+                          Number(canary.text));
     }
 
     title: dialog.plan.title
@@ -56,6 +64,15 @@ UiDialog {
             dialog.begun();
         }
     }
+    ConfirmDialog {
+        id: consent
+
+        parent: dialog.parent
+        title: qsTr("Take these sites down?")
+        text: Array.from(dialog.plan.losses).join("\n")
+        actText: qsTr("Drain")
+        onConfirmed: dialog.proceed()
+    }
 
     contentItem: DialogBody {
         ClusterBadge {}
@@ -67,8 +84,9 @@ UiDialog {
             width: parent.width
             radius: Theme.radius
             tone: Tone.Bad
-            lines: dialog.losesPods
-                   ? [qsTr("Pods without a controller will be lost, with their data.")] : []
+            lines: Array.from(dialog.plan.losses).concat(
+                       dialog.losesPods
+                       ? [qsTr("Pods without a controller will be lost, with their data.")] : [])
         }
         MutedParagraph {
             text: dialog.words[dialog.plan.ofCopies ? "copies" : dialog.plan.kind] ?? ""
@@ -205,17 +223,18 @@ UiDialog {
             }
             UiButton {
                 objectName: "planBegin"
-                primary: !dialog.losesPods
-                danger: dialog.losesPods
+                primary: !danger
+                danger: dialog.losesPods || dialog.losesSites
                 text: dialog.losesPods ? qsTr("Delete pods and drain")
                     : dialog.drains ? qsTr("Drain")
                     : dialog.rollsOut ? qsTr("Roll out") : qsTr("Rebalance")
                 enabled: dialog.known && (dialog.drains || dialog.plan.count > 0)
                          && dialog.session.mayOperate
                 onClicked: {
-                    const amount = Number(span.text);
-                    dialog.plan.begin(amount * 60, Math.max(1, Number(atOnce.text)), amount,
-                                      Number(canary.text));
+                    if (dialog.losesSites)
+                        consent.ask(dialog.session.nodes.nameOfNode(dialog.subject));
+                    else
+                        dialog.proceed();
                 }
             }
         }

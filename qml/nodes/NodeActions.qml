@@ -129,7 +129,7 @@ Item {
     function act(verb: string, keys: var): void {
         for (const key of keys) {
             const isSchedulable = actions.nodes.record(key).cordon === "None";
-            if (verb === "drain" || isSchedulable === (verb === "cordon"))
+            if (isSchedulable === (verb === "cordon"))
                 actions.session.actOnNode(verb, key, actions.nodes.nameOfNode(key));
         }
     }
@@ -161,13 +161,12 @@ Item {
         id: drainDialog
 
         title: qsTr("Drain these nodes?")
-        text: qsTr("Evicted pods lose their emptyDir data.") + " "
-              + qsTr("Units and pods move to other nodes, and these nodes stay cordoned. A node "
-                     + "that has pods without a controller is not drained; drain it on its own to "
-                     + "delete them.")
+        text: qsTr("Units and pods move to other nodes, and these nodes stay cordoned. A node is "
+                   + "not drained if a site would stay down, or a pod without a controller would "
+                   + "be lost; drain it on its own to accept that.")
         actText: qsTr("Drain")
         nameOf: key => actions.nodes.nameOfNode(key)
-        onConfirmedMany: keys => actions.act("drain", keys)
+        onConfirmedMany: keys => actions.session.drainNodes(keys)
     }
     ConfirmDialog {
         id: promoteDialog

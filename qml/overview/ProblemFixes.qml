@@ -60,7 +60,7 @@ RequestDialog {
         method: "node.uncordon"
         description: qsTr("The node accepts new workloads again.")
         doneText: qsTr("The node is schedulable")
-        initial: row => ({"nodeId": row.key})
+        initial: row => ({"nodeId": row.key ?? row.object})
     }
     readonly property RequestAction acceptEffect: RequestAction {
         text: qsTr("Accept the effect")
@@ -103,7 +103,8 @@ RequestDialog {
 
     function choose(row: var, choice: var): void {
         const request = {"enlarge": fixes.enlarge, "enlargeCopies": fixes.enlarge,
-                         "renew": fixes.renew, "backup": fixes.backup}[choice.action];
+                         "renew": fixes.renew, "backup": fixes.backup,
+                         "uncordon": fixes.uncordon}[choice.action];
         if (request)
             fixes.begin(request, choice, choice.object ?? "");
         else

@@ -416,7 +416,12 @@ interface FleetTaskOptions {
     wait?: boolean;
 }
 
-interface DrainOptions extends FleetTaskOptions {
+interface Consent {
+    /** Accepts what no command can undo. Without it, such a call throws "needs_consent". */
+    yes?: boolean;
+}
+
+interface DrainOptions extends FleetTaskOptions, Consent {
     /** Seconds after which the remaining units stay on the node; no limit by default. */
     deadline?: number;
     /** Also deletes pods without a controller. Without it, such pods make the call fail. */
@@ -531,7 +536,7 @@ interface Cluster {
     /** Restarts the agents of the named members, or of all, one at a time. Role: admin. */
     restartMembers(names?: readonly string[], options?: RestartOptions): readonly RestartStep[];
     /** Removes a node permanently; its agent stops its units and exits. Role: admin. */
-    removeNode(name: string): void;
+    removeNode(name: string, options?: Consent): void;
 
     /** Marks a node, given by name or ID, as unschedulable. */
     cordon(node: string): FleetTask;
@@ -683,7 +688,7 @@ interface ClusterNode extends Node, Staleness {
     /** Makes a voter a worker. Role: admin. */
     demote(): void;
     /** Removes the node permanently. Role: admin. */
-    remove(): void;
+    remove(options?: Consent): void;
     /** Returns the node with its current state. */
     refresh(): ClusterNode;
 }
@@ -745,7 +750,7 @@ interface ClusterVolume extends LocalVolume {
     /** Converts it to two copies, or with `undo` to one. Waits for the end. */
     replicate(options?: WaitOptions & {size?: string, undo?: boolean}): ClusterVolume;
     /** Continues with the outdated copy of a replicated volume. Role: admin. */
-    acceptLoss(): void;
+    acceptLoss(options?: Consent): void;
     /** Moves its fenced copies to the trash, and returns them. Role: admin. */
     prune(): string[];
     /** Returns the backups that have it, oldest first. */
@@ -769,7 +774,7 @@ interface ClusterBackup extends Backup {
     /** Restores the missing objects and volumes of the namespace `name`, or a copy of it `as` another. Role: admin. */
     restoreNamespace(options: {name: string, as?: string, application?: string, node?: string}): BackupResult;
     /** Deletes it, and frees its space at the target. Role: admin. */
-    remove(): void;
+    remove(options?: Consent): void;
     /** Returns the backup with its current state. */
     refresh(): ClusterBackup;
 }
@@ -783,7 +788,7 @@ interface ClusterTrashEntry extends TrashEntry {
     /** Restores its objects and data. `replace` also replaces what exists again. Role: admin. */
     restore(options?: {replace?: boolean, partial?: boolean}): {name: string, restored: string[], notes: string[]};
     /** Deletes it permanently. Role: admin. */
-    remove(): void;
+    remove(options?: Consent): void;
     /** Returns the entry with its current state. */
     refresh(): ClusterTrashEntry;
 }
@@ -1154,7 +1159,7 @@ interface Helm {
         logins?: DeployLogin[]}): DeployReply;
 }
 
-interface ProvisionRequest {
+interface ProvisionRequest extends Consent {
     /** Voters, as [USER@]HOST[:PORT][=ADDRESS]. `upgrade` and `reset` also take the names of nodes. */
     machines?: string[];
     workers?: string[];
@@ -1191,7 +1196,7 @@ interface Provision {
     replace(request: ProvisionRequest): ProvisionReply;
     /** Upgrades the nodes, one at a time. */
     upgrade(request: ProvisionRequest): ProvisionReply;
-    /** Removes nodes and deletes their data, without a confirmation. */
+    /** Removes nodes and deletes their data. It needs `yes`. */
     reset(request: ProvisionRequest): ProvisionReply;
     /** `backupTarget` is as for `cluster.api.backup.setTarget`. With `holds`, no workload starts. */
     restore(request: ProvisionRequest & {backupTarget: object, backupId?: string, holds?: boolean}): ProvisionReply;

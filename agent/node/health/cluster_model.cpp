@@ -10,6 +10,7 @@
 #include "agent/node/health/engine/node_rules.h"
 #include "agent/node/health/engine/stalls.h"
 #include "agent/node/health/engine/workload_rules.h"
+#include "agent/operations/volumes/assignment.h"
 #include "agent/store/raft/check.h"
 #include "shared/formats/kube/drill.h"
 #include "shared/protocol/api/methods/access.h"
@@ -191,9 +192,18 @@ Task<> ClusterModel::evaluate()
 
 QList<api::LostSite> ClusterModel::sitesLostWith(const QString &machineId) const
 {
+    const kube::State &state = m_setup.kubernetes.state();
+    QStringList cordoned; // a Node shows a new cordon only later
+    for (const FleetTask &task : m_setup.fleet.state().tasks()) {
+        if (task.cordonsNode())
+            cordoned += task.id;
+    }
+    volumes::TargetChoice choice(
+        state, std::bind_front(volumes::addFleetUnits, std::ref(m_setup.fleet)),
+        m_setup.fleet.state().policy());
     return lostSites(
-        machineId, m_setup.kubernetes.state(), m_routes.rows().values(),
-        m_ingress.rows().value("ingress"));
+        machineId, state, m_routes.rows().values(), m_ingress.rows().value("ingress"),
+        strandedPods(machineId, state, cordoned, choice));
 }
 
 Problems ClusterModel::advice() const
@@ -285,6 +295,8 @@ ClusterModel::incidentFacts(const Problems &problems, const WorkRecords &records
         facts.nodeNames.insert(node.id, shownName(node.name, node.id));
         if (node.worker)
             facts.workers.append(node.id);
+        if (node.cordon != Node::Cordon::None && node.state == Node::State::Ready)
+            facts.cordoned.append(node.id);
     }
     for (const api::CheckedNode &node : records.checked) {
         if (node.started.isValid())

@@ -80,6 +80,7 @@ private:
     struct Script {
         QString revision;
         QStringList additions;
+        QStringList unconsentedCalls;
     };
 
     const kube::State &state() const { return m_context.kubernetes.state(); }
@@ -169,6 +170,7 @@ bool Service::runCheck(operations::Step &step)
             continue;
         if (const Script script = m_scripts.value(name); script.revision == record.revision) {
             facts.scriptAdditions.insert(name, script.additions);
+            facts.unconsentedCalls.insert(name, script.unconsentedCalls);
         } else {
             isComplete = false;
             step.act("script " + name, readScript(name, record.revision));
@@ -184,7 +186,8 @@ bool Service::runCheck(operations::Step &step)
 Task<> Service::readScript(QString name, QString revision)
 {
     QD_CO_TRY_ASSIGN(payload, co_await automations::readPayload(m_store, name, revision));
-    m_scripts.insert(name, {revision, qtAdditionsIn(payload->script)});
+    m_scripts.insert(
+        name, {revision, qtAdditionsIn(payload->script), unconsentedCallsIn(payload->script)});
     co_return {};
 }
 

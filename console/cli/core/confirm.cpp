@@ -22,6 +22,25 @@ Result<void> obtainConsent(Invocation &run, const session::Losses &losses, const
     return {};
 }
 
+void withConsent(
+    Invocation &run, const QString &method, const QCborMap &request, const QString &question,
+    std::function<void()> next)
+{
+    const auto decide = [&run, question, next](const Result<session::Losses> &losses) {
+        if (run.isOver())
+            return;
+        const Result<void> given =
+            losses ? obtainConsent(run, *losses, question) : fail(losses.error());
+        given ? next() : run.fail(given.error());
+    };
+    session::lossesOf(run.client(), method, request).spawn(&run, decide);
+}
+
+Option consentOption()
+{
+    return {"yes", {}, "consent to what cannot be undone; needed without a terminal", u'y'};
+}
+
 bool confirmAtPrompt(Invocation &run, const QString &question)
 {
     if (run.values().has(QStringLiteral("yes")) || run.json() || !wasTypedAtPrompt())

@@ -14,6 +14,14 @@ bool wasTypedAtPrompt();
 /// agrees to `question` at a shell prompt. Without a terminal, or with --json, it needs --yes.
 Result<void> obtainConsent(Invocation &run, const session::Losses &losses, const QString &question);
 
+/// Calls `next` once the user has consented to what the request would lose, or else ends the run.
+void withConsent(
+    Invocation &run, const QString &method, const QCborMap &request, const QString &question,
+    std::function<void()> next);
+
+/// The option --yes of a command that needs consent.
+Option consentOption();
+
 /// For what can be undone. Asks `question` if the command was typed at a shell prompt, without
 /// --yes or --json. A script is never asked, and gets true.
 bool confirmAtPrompt(Invocation &run, const QString &question);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/base/result.h"
+#include "console/client/session/client.h"
+#include "shared/async/task.h"
 
 #include <QStringList>
 
@@ -20,6 +21,10 @@ enum class ConsentBy {
     Flag,   ///< qdctl's --yes
     Option, ///< {yes: true} in a script's call
 };
+
+/// What a request of a control method would lose as things stand. What cannot be checked counts as
+/// a loss.
+Task<Losses> lossesOf(Client &client, QString method, QCborMap request);
 
 /// Fails with kNeedsConsent, and names the losses, if there are any and `isGiven` is false.
 Result<void> requireConsent(const Losses &losses, bool isGiven, ConsentBy means);

@@ -18,7 +18,7 @@ Task<QStringList> siteWarnings(Client &client, Node node, Departure departure)
 
     QMap<QString, QStringList> byCause;
     for (const api::LostSite &each : reply ? reply->items : QList<api::LostSite>()) {
-        if (!each.isEntrance || departure != Departure::Drain)
+        if ((!each.isEntrance && each.stranded.isEmpty()) || departure != Departure::WithConsent)
             byCause[each.cause] += each.site;
     }
     for (const auto &[cause, sites] : byCause.asKeyValueRange())

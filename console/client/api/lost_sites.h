@@ -8,7 +8,7 @@
 namespace qd::session {
 
 enum class Departure {
-    Drain, ///< its ingress stays
+    WithConsent, ///< a drain or removal, for which lossesOf() names the sites that do not return
     Whole,
 };
 

@@ -244,6 +244,23 @@ bool Plan::isSurvivor(const Facts &facts) const
            facts.clusterId != clusterId;
 }
 
+QStringList Plan::losses() const
+{
+    const bool resets = request.action == Action::Reset;
+    QStringList all;
+    if (!request.founds() && !network.reason.isEmpty())
+        all << "Each agent restarts to turn the WireGuard mesh on for good, because " +
+                   network.reason;
+    for (const Machine &machine : machines) {
+        if (resets)
+            all << "The data of " + machine.name() + " will be deleted permanently";
+        for (const QString &warning :
+             resets || machine.isReplaced ? machine.warnings : QStringList())
+            all << machine.name() + ": " + warning;
+    }
+    return all;
+}
+
 bool Plan::deletesCluster() const
 {
     const auto isNode = [](const Machine &machine) { return machine.node.has_value(); };

@@ -130,6 +130,8 @@ struct Plan {
     bool wasFoundedOn(const Facts &facts) const;
     /// Whether this restore finds a node of another cluster on that machine.
     bool isSurvivor(const Facts &facts) const;
+    /// What no command can undo after the run. The checks must have passed.
+    QStringList losses() const;
     /// Every node is reset, so that nothing can be drained.
     bool deletesCluster() const;
     /// The new machine has the name, address or ID of the lost node that it replaces.

@@ -396,11 +396,11 @@ Result<void> Run::storeSshHost(const Machine &machine)
     return {};
 }
 
-Task<> Run::apply(std::function<bool()> approves)
+Task<> Run::apply(std::function<Result<void>()> approves)
 {
     QD_CO_TRY(co_await check());
-    if (approves && !approves())
-        co_return fail(code::cancelled, "Cancelled");
+    if (approves)
+        QD_CO_TRY(approves());
     if (m_request.joins())
         co_return co_await grow();
     // The leader comes after the other voters, so that there is only one election.

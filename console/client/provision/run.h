@@ -26,7 +26,7 @@ public:
     Task<> check();
     /// Calls check(), then makes the changes. The error names each failed machine and its step.
     /// `approves` is called after the checks, and can cancel the run before its first change.
-    Task<> apply(std::function<bool()> approves = {});
+    Task<> apply(std::function<Result<void>()> approves = {});
 
 Q_SIGNALS:
     /// Its state or step has changed.

@@ -32,9 +32,8 @@ Task<QSet<QString>> readAccepted(session::Client &client)
     co_return ids;
 }
 
-Task<QMap<QString, QStringList>> readScriptAdditions(session::Client &client)
+Task<> addScriptFacts(session::Client &client, Facts *facts)
 {
-    QMap<QString, QStringList> additions;
     QD_CO_TRY_ASSIGN(automations, co_await ask(client, api::kAutomationList));
     for (const Automation &automation : std::as_const(automations->items)) {
         const api::Name name{automation.name};
@@ -43,9 +42,10 @@ Task<QMap<QString, QStringList>> readScriptAdditions(session::Client &client)
         if (!definition && definition.error().code == code::denied)
             continue;
         QD_CO_TRY(definition);
-        additions.insert(automation.name, qtAdditionsIn(definition->script));
+        facts->scriptAdditions.insert(automation.name, qtAdditionsIn(definition->script));
+        facts->unconsentedCalls.insert(automation.name, unconsentedCallsIn(definition->script));
     }
-    co_return additions;
+    co_return {};
 }
 
 /// It asks the store, because the first request to the Kubernetes API would start Kubernetes.
@@ -84,8 +84,7 @@ Task<Facts> readFacts(session::Client &client)
 
     QD_CO_TRY_ASSIGN(accepted, co_await readAccepted(client));
     facts.accepted = *accepted;
-    QD_CO_TRY_ASSIGN(additions, co_await readScriptAdditions(client));
-    facts.scriptAdditions = *additions;
+    QD_CO_TRY(co_await addScriptFacts(client, &facts));
     if (!system->isEmpty()) {
         const kubeclient::Client kubernetes(kubeclient::sessionTransport(client));
         QD_CO_TRY_ASSIGN(objects, co_await readObjects(kubernetes));

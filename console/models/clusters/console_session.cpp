@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console_session.h"
 
+#include "console/client/api/consent.h"
 #include "console/client/capture/recorder.h"
 #include "console/client/capture/replay_client.h"
 #include "console/client/kube/open_context.h"
+#include "console/client/session/calls.h"
 #include "console/client/session/renewal.h"
 #include "console/models/clusters/clusters.h"
 #include "console/models/common/guarded_client.h"
@@ -12,8 +14,10 @@
 #include "console/models/script/script_extensions.h"
 #include "console/models/script/script_recorder.h"
 #include "console/models/script/script_repl.h"
+#include "shared/async/async.h"
 #include "shared/async/while_alive.h"
 #include "shared/protocol/api/methods/cluster.h"
+#include "shared/protocol/api/methods/fleet.h"
 #include "shared/protocol/api/methods/units.h"
 
 namespace qd::models {
@@ -34,6 +38,37 @@ std::pair<QString, QString> outcomeTexts(const QString &verb)
         {"cordon", {Session::tr("Cordoned %1"), Session::tr("Cannot cordon %1")}},
         {"uncordon", {Session::tr("Uncordoned %1"), Session::tr("Cannot uncordon %1")}}};
     return texts.value(verb, {Session::tr("Changed %1"), Session::tr("Cannot change %1")});
+}
+
+using DrainOutcome = std::function<void(const QString &nodeId, const Result<void> &)>;
+
+Task<> drainWithoutLoss(session::Client &client, QString nodeId)
+{
+    const api::Drain request{nodeId};
+    const QCborMap fields = api::toMap(request);
+    QD_CO_TRY_ASSIGN(losses, co_await session::lossesOf(client, api::kNodeDrain.name, fields));
+    if (!losses->isEmpty())
+        co_return fail(session::kNeedsConsent, losses->join(u'\n'));
+    auto draining = fromFuture(session::call(client, api::kNodeDrain, request));
+    QD_CO_TRY(co_await draining);
+    co_return {};
+}
+
+/// The cordons come first, so that no node counts on another of these to take its pods.
+Task<> drainTogether(session::Client &client, QStringList nodeIds, DrainOutcome report)
+{
+    auto listing = fromFuture(session::call(client, api::kNodeList));
+    QD_CO_TRY_ASSIGN(nodes, co_await listing);
+    for (const Node &node : nodes->items) {
+        if (!nodeIds.contains(node.id) || node.cordon != Node::Cordon::None)
+            continue;
+        const api::NodeId request{node.id};
+        auto cordoning = fromFuture(session::call(client, api::kNodeCordon, request));
+        QD_CO_TRY(co_await cordoning);
+    }
+    for (const QString &nodeId : std::as_const(nodeIds))
+        report(nodeId, co_await drainWithoutLoss(client, nodeId));
+    co_return {};
 }
 
 /// Scripts have their own connections, which GuardedClient does not cover. Returns true if a script
@@ -461,6 +496,24 @@ void ConsoleSession::actOnNode(const QString &verb, const QString &nodeId, const
             else
                 Q_EMIT failed(outcomeTexts(verb).second.arg(name), answer.error().text());
         }));
+}
+
+void ConsoleSession::drainNodes(const QStringList &nodeIds)
+{
+    if (!m_client)
+        return;
+    const auto report = [this](const QString &nodeId, const Result<void> &outcome) {
+        const QString name = m_nodes.nameOfNode(nodeId);
+        if (outcome)
+            Q_EMIT done(outcomeTexts("drain").first.arg(name));
+        else
+            Q_EMIT failed(outcomeTexts("drain").second.arg(name), outcome.error().text());
+    };
+    drainTogether(*m_client, nodeIds, report)
+        .spawn(m_client.get(), [report, nodeIds](const Result<void> &cordoned) {
+            for (const QString &nodeId : cordoned ? QStringList() : nodeIds)
+                report(nodeId, cordoned);
+        });
 }
 
 void ConsoleSession::transferLeadership(const QString &nodeId, const QString &name)

@@ -114,8 +114,10 @@ public:
     Q_INVOKABLE void cancelPairing();
     /// load, start, stop, unload, destroy.
     Q_INVOKABLE void act(const QString &verb, const QString &unit);
-    /// cordon, uncordon, drain.
+    /// cordon, uncordon.
     Q_INVOKABLE void actOnNode(const QString &verb, const QString &nodeId, const QString &name);
+    /// Cordons them all, and drains those whose drain needs no consent.
+    Q_INVOKABLE void drainNodes(const QStringList &nodeIds);
     Q_INVOKABLE void transferLeadership(const QString &nodeId, const QString &name);
     /// The agents of these members start anew, one after the other; done() tells of each step.
     Q_INVOKABLE void restartMembers(const QStringList &nodeIds);

@@ -2,6 +2,7 @@
 #include "task_plan.h"
 
 #include "console/client/api/cluster_api.h"
+#include "console/client/api/consent.h"
 #include "console/client/session/calls.h"
 #include "shared/async/while_alive.h"
 #include "shared/protocol/api/methods/fleet.h"
@@ -58,6 +59,7 @@ void TaskPlan::ask(const QString &kind, const QString &id, const QString &text)
     m_plan.kind = kindOf(kind);
     m_plan.id = m_plan.kind == Kind::Rebalance ? kRebalance : id;
     m_text = text;
+    m_losses.clear();
     setPhase(Asking);
     const int question = ++m_question;
     session::ClusterApi(*m_client)
@@ -73,7 +75,17 @@ void TaskPlan::take(const Result<FleetTask> &plan)
     if (!plan)
         return setPhase(Failed, plan.error().text());
     m_plan.moves = plan->moves;
-    setPhase(Known);
+    if (m_plan.kind != Kind::Drain)
+        return setPhase(Known);
+
+    const auto show = [this, question = m_question](const Result<session::Losses> &losses) {
+        if (question != m_question)
+            return;
+        m_losses = losses.value_or(QStringList());
+        losses ? setPhase(Known) : setPhase(Failed, losses.error().text());
+    };
+    session::lossesOf(*m_client, api::kNodeDrain.name, api::toMap(api::Drain{m_plan.id}))
+        .spawn(m_client, whileAlive(this, show));
 }
 
 void TaskPlan::begin(int deadlineS, int atOnce, int pauseS, int canary)

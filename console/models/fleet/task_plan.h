@@ -17,6 +17,8 @@ class TaskPlan : public QObject {
     Q_PROPERTY(QString title READ title NOTIFY changed)
     Q_PROPERTY(QString summary READ summary NOTIFY changed)
     Q_PROPERTY(int count READ count NOTIFY changed)
+    /// What beginning it would lose; the user consents by beginning it.
+    Q_PROPERTY(QStringList losses READ losses NOTIFY changed)
     /// A list. As a QVariant, QML copies it once, and does not call moves() for each element.
     Q_PROPERTY(QVariant moves READ moves NOTIFY changed)
 public:
@@ -39,6 +41,7 @@ public:
     QString summary() const;
     int count() const { return int(m_plan.moves.size()); }
     QVariantList moves() const;
+    QStringList losses() const { return m_losses; }
 
     /// `kind` as above; `id` is a machine's, a template's or a global unit's name, or empty; `text`
     /// is what the global unit is to get.
@@ -57,6 +60,7 @@ private:
     const NodesModel &m_nodes;
     session::Client *m_client = nullptr;
     FleetTask m_plan;
+    QStringList m_losses;
     QString m_text;
     Phase m_phase = Idle;
     QString m_trouble;

@@ -3,6 +3,7 @@
 const dataHandles = function (cluster, checks, tools) {
     "use strict";
 
+    const is = checks.types;
     const { action, method, longMethod, kind, nothing } = tools;
     const api = cluster.api;
     const byName = { name: "name" };
@@ -75,7 +76,8 @@ const dataHandles = function (cluster, checks, tools) {
         rows: () => api.trash.list().items,
         actions: {
             restore: method("trash.restore", { name: "id" }),
-            remove: action(entry => void api.trash.empty({ name: entry.id }))
+            remove: action((entry, options) => void api.trash.empty({ ...options, name: entry.id }),
+                { options: is.options({ yes: is.optional(is.boolean) }) })
         }
     });
 

@@ -92,7 +92,9 @@ const fleetCalls = function (cluster, checks, freeze) {
         tasks: {},
         cordon: { node: is.string },
         uncordon: { node: is.string },
-        drain: { node: is.string, options: taskOptions({ deadline: number, force: flag }) },
+        drain: {
+            node: is.string, options: taskOptions({ deadline: number, force: flag, yes: flag })
+        },
         rollout: {
             name: is.string,
             options: taskOptions({

@@ -587,8 +587,8 @@
                 __host.restartMembers(all, ids, seconds, !wish.plan)));
         },
         /** For good: the node's agent stops its units and ends. */
-        removeNode: function (name) {
-            call("node.remove", { nodeId: cluster.node(name).id });
+        removeNode: function (name, options) {
+            call("node.remove", { ...options, nodeId: cluster.node(name).id });
         },
         units: function () {
             return freeze(JSON.parse(__host.snapshot("units", "{}"))).items.map(unitObject);
@@ -684,7 +684,8 @@
         });
         checks.guard(cluster, "cluster.", {
             raft: {}, alarms: {}, storeStatistics: {}, joinToken: {}, units: {},
-            engine: name, promote: name, removeNode: name, unit: name,
+            engine: name, promote: name, unit: name,
+            removeNode: { ...name, options: optionsOf("node.remove", ["yes"]) },
             call: request, async: request,
             transferLeadership: { name: optional(is.string) },
             restartMembers: {

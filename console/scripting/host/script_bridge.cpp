@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/scripting/host/script_bridge.h"
 
+#include "console/client/api/consent.h"
 #include "console/client/api/node_units_api.h"
 #include "console/client/api/quorum_watch.h"
 #include "console/client/api/release_upload.h"
@@ -24,6 +25,7 @@
 #include "shared/base/json_text.h"
 #include "shared/formats/codec/codec.h"
 #include "shared/protocol/api/catalog.h"
+#include "shared/protocol/api/consent_methods.h"
 
 #include <QCborArray>
 #include <QDateTime>
@@ -75,6 +77,15 @@ QJsonValue fieldNames(const api::Schema &schema)
     QJsonObject fields;
     for (const api::Schema &field : schema.children)
         fields.insert(field.field, fieldNames(field));
+    return fields;
+}
+
+QJsonValue requestFieldNames(const api::MethodInfo &method)
+{
+    if (!api::mayNeedConsent(method.name))
+        return fieldNames(method.request);
+    QJsonObject fields = fieldNames(method.request).toObject();
+    fields.insert(api::kConsentField, QJsonValue::Null);
     return fields;
 }
 
@@ -150,6 +161,27 @@ uploadImage(session::Client &client, const QString &path, const QString &name)
         finish(fail(started.error()));
     }
     return promise->future();
+}
+
+/// Destroying `owner`'s children cancels the task.
+template <class T>
+QFuture<Result<T>> runInScope(QObject *owner, Task<T> task)
+{
+    const auto promise = std::make_shared<QPromise<Result<T>>>();
+    auto *const scope = new QObject(owner);
+    promise->start();
+    std::move(task).spawn(scope, [promise, scope](const Result<T> &result) {
+        promise->addResult(result);
+        promise->finish();
+        scope->deleteLater();
+    });
+    return promise->future();
+}
+
+Task<> requireNoLoss(session::Client &client, QString method, QCborMap request)
+{
+    QD_CO_TRY_ASSIGN(losses, co_await session::lossesOf(client, method, request));
+    co_return session::requireConsent(*losses, false, session::ConsentBy::Option);
 }
 
 Error interruptedError()
@@ -236,7 +268,7 @@ QString ScriptBridge::methods() const
                 {QStringLiteral("isChange"), method.hasEffect()},
                 {QStringLiteral("streams"), method.returns != api::MethodInfo::Returns::Value},
                 {QStringLiteral("isWatch"), method.isWatch},
-                {QStringLiteral("fields"), fieldNames(method.request)}});
+                {QStringLiteral("fields"), requestFieldNames(method)}});
     QJsonObject collections;
     for (const api::CollectionInfo &collection : catalog.collections)
         collections.insert(collection.name, fieldNames(collection.parameters));
@@ -255,7 +287,9 @@ void ScriptBridge::checkRequest(const QString &method, const QString &params)
     const api::MethodInfo *const declared = declarationOf(method);
     if (declared == nullptr)
         return;
-    if (const auto checked = declared->check(parsed(params)); !checked)
+    QCborMap request = parsed(params);
+    request.remove(api::kConsentField);
+    if (const auto checked = declared->check(request); !checked)
         raise(checked.error());
 }
 
@@ -339,14 +373,23 @@ Result<T> ScriptBridge::halt(const std::function<QFuture<Result<T>>()> &start)
     return result;
 }
 
+bool ScriptBridge::refuseLoss(const QString &method, QCborMap &params)
+{
+    if (!api::mayNeedConsent(method) || params.take(api::kConsentField).isTrue())
+        return false;
+    return !halt<void>([this, owner = m_readings, method, params] {
+        return runInScope(owner.get(), requireNoLoss(m_client, method, params));
+    });
+}
+
 QString ScriptBridge::call(
     const QString &method, const QString &params, const QString &node, bool isPatient)
 {
     session::CallOptions options = callOptionsFor(method, node);
     if (isPatient)
         options.deadlineMs = 0;
-    const QCborMap map = parsed(params);
-    if (refuseChange(method, map))
+    QCborMap map = parsed(params);
+    if (refuseChange(method, map) || refuseLoss(method, map))
         return {};
     const auto result = halt<QCborMap>(
         [this, method, map, options] { return markedCall(m_client, method, map, options); });
@@ -374,8 +417,8 @@ QString ScriptBridge::snapshot(const QString &collection, const QString &params)
 void ScriptBridge::begin(
     const QString &method, const QString &params, const QString &node, const JsValue &done)
 {
-    const QCborMap map = parsed(params);
-    if (refuseChange(method, map))
+    QCborMap map = parsed(params);
+    if (refuseChange(method, map) || refuseLoss(method, map))
         return;
     const session::CallOptions options = callOptionsFor(method, node);
     const int id = m_nextId++;
@@ -441,8 +484,10 @@ void ScriptBridge::unsubscribe(int id)
 
 int ScriptBridge::stream(const QString &method, const QString &params, const JsValue &onLine)
 {
-    const QCborMap map = parsed(params);
-    return refuseChange(method, map) ? 0 : openStream(method, map, onLine);
+    QCborMap map = parsed(params);
+    if (refuseChange(method, map) || refuseLoss(method, map))
+        return 0;
+    return openStream(method, map, onLine);
 }
 
 std::unique_ptr<session::ByteStream>
@@ -513,8 +558,8 @@ ScriptBridge::collectLines(QObject *owner, const QString &method, const QCborMap
 
 QStringList ScriptBridge::readStream(const QString &method, const QString &params)
 {
-    const QCborMap map = parsed(params);
-    if (refuseChange(method, map))
+    QCborMap map = parsed(params);
+    if (refuseChange(method, map) || refuseLoss(method, map))
         return {};
     const auto start = [this, owner = m_readings, method, map] {
         return collectLines(owner.get(), method, map);
@@ -670,17 +715,8 @@ QString ScriptBridge::workflow(const QString &name, const QString &params)
         print("dry-run: " + name + u' ' + textOf(shown).replace(login, "://***@"));
         return QStringLiteral(R"({"dryRun":true})");
     }
-    const auto reply = halt<QJsonObject>([this, work, owner = m_readings] {
-        const auto promise = std::make_shared<QPromise<Result<QJsonObject>>>();
-        auto *const scope = new QObject(owner.get());
-        promise->start();
-        (*work)(m_client).spawn(scope, [promise, scope](const Result<QJsonObject> &result) {
-            promise->addResult(result);
-            promise->finish();
-            scope->deleteLater();
-        });
-        return promise->future();
-    });
+    const auto reply = halt<QJsonObject>(
+        [this, work, owner = m_readings] { return runInScope(owner.get(), (*work)(m_client)); });
     return textOf(reply.value_or(QJsonObject()));
 }
 

@@ -106,6 +106,9 @@ private:
     void raise(const Error &error) { m_engine.raise(error); }
     /// Throws if the script is read-only and the request is a change.
     bool refuseChange(const QString &method, const QCborMap &params = {});
+    /// Throws if the request would lose something for good and lacks the field that gives consent.
+    /// Removes that field.
+    bool refuseLoss(const QString &method, QCborMap &params);
     void forget(int id);
     std::unique_ptr<session::ByteStream> opened(const QString &method, const QCborMap &params);
     int openStream(const QString &method, const QCborMap &params, const JsValue &onLine);

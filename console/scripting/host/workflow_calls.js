@@ -96,7 +96,7 @@ const workflowCalls = function (kube, checks, freeze, operations) {
             machines: texts, workers: texts, name: text, packages: text, keyFile: text,
             version: text, user: text, via: text, identityFile: text, sudoPassword: text,
             acceptNewHostKeys: flag, minimal: flag, force: flag, plan: flag, holds: flag,
-            backupTarget: is.optional(is.object), backupId: text, mesh: text
+            backupTarget: is.optional(is.object), backupId: text, mesh: text, yes: flag
         }),
         doctor: workflow("doctor", { nodes: texts, all: flag, bundle: text })
     });

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/scripting/host/workflows.h"
 
+#include "console/client/api/consent.h"
 #include "console/client/app_methods/applications.h"
 #include "console/client/app_sources/bundle.h"
 #include "console/client/app_sources/fields.h"
@@ -19,6 +20,7 @@
 #include "shared/os/home_directory.h"
 #include "shared/os/paths.h"
 #include "shared/os/system.h"
+#include "shared/protocol/api/consent_methods.h"
 #include "shared/protocol/application/form.h"
 
 #include <QDirIterator>
@@ -356,7 +358,10 @@ Task<QJsonObject> provisionMachines(
     provision::Run run(
         wish, {profiles, refuse, provision::sshLogin(refuse, ssh)},
         wish.founds() ? nullptr : &session);
-    auto running = request.value("plan").toBool() ? run.check() : run.apply();
+    const auto approves = [&run, isGiven = request.value(api::kConsentField).toBool()] {
+        return session::requireConsent(run.plan().losses(), isGiven, session::ConsentBy::Option);
+    };
+    auto running = request.value("plan").toBool() ? run.check() : run.apply(approves);
     const Result<void> result = co_await running;
     QJsonArray names;
     QJsonArray warnings;

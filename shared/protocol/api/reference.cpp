@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/protocol/api/reference.h"
 
+#include "shared/protocol/api/consent_methods.h"
+
 namespace qd::api {
 namespace {
 
@@ -128,7 +130,8 @@ QString resultType(const Schema &reply)
 /// The overloads of a method's function in `cluster.api`.
 QStringList signatures(const MethodInfo &method)
 {
-    const QString request = TypeWriter{true, true}.type(method.request);
+    const QString request = TypeWriter{true, true}.type(method.request) +
+                            (mayNeedConsent(method.name) ? " & Consent" : "");
     const QString blocking = "(request?: " + request;
     if (method.returns == MethodInfo::Returns::Value)
         return {blocking + ", node?: string): " + resultType(method.reply)};

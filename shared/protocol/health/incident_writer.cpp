@@ -359,6 +359,7 @@ private:
         } else if (evidence.fault == Fault::Unschedulable) {
             m_incident.summary = tr("No node can run %1").arg(name);
             correction = tr("Lower what it requires, or add a node. Its data is kept.");
+            offerUncordon(evidence);
         } else {
             if (evidence.fault != Fault::Crash)
                 m_incident.summary = tr("Application %1 is unhealthy").arg(name);
@@ -383,6 +384,20 @@ private:
              {},
              hasSource ? "application" : "kube",
              hasSource ? key + "/edit" : evidence.manifest});
+    }
+
+    /// If the pods have volumes, only the node with those is of use.
+    void offerUncordon(const Evidence &evidence)
+    {
+        const auto node = std::ranges::find_if(m_facts.cordoned, [&evidence](const QString &id) {
+            return evidence.nodes.isEmpty() || evidence.nodes.contains(id);
+        });
+        if (node == m_facts.cordoned.end())
+            return;
+        const QString name = m_facts.nodeNames.value(*node);
+        offer(
+            {"uncordon", tr("Uncordon %1").arg(name), tr("The node accepts new workloads again."),
+             "qdctl node uncordon " + name, "node", *node});
     }
 
     /// One for each service.

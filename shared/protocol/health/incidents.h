@@ -58,6 +58,7 @@ struct IncidentFacts {
     QHash<QString, PlannedWork> covered = {}; ///< by problem ID; see maintenance.h
     /// The problems that leave an application, a service or a unit Down, with the lost sites.
     QHash<QString, QStringList> outages = {};
+    QStringList cordoned = {}; ///< machine IDs of the nodes that are up, and cordoned
 };
 
 /// Ranked.

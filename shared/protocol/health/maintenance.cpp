@@ -60,9 +60,26 @@ bool coversWorkload(const PlannedWork &work, const Evidence &evidence, const Inc
            (evidence.fault == Fault::Crash && mayCrashFrom(work, evidence.application, facts));
 }
 
+/// A pod that fits on no node does not return with the end of a drain, unless it only waits for a
+/// volume that is moving.
+bool strands(const PlannedWork &drain, const QString &application, const IncidentFacts &facts)
+{
+    const bool movesVolume = std::ranges::any_of(facts.volumes, [&](const VolumeFacts &volume) {
+        return volume.application == application && drain.volumes.contains(volume.name);
+    });
+    return std::ranges::any_of(facts.evidence, [&](const Evidence &each) {
+        const bool isLeftBehind = drain.hasEnded && each.nodes.contains(drain.node);
+        return each.application == application && each.fault == Fault::Unschedulable &&
+               (!movesVolume || isLeftBehind);
+    });
+}
+
 bool names(const PlannedWork &work, const HealthProblem &problem, const IncidentFacts &facts)
 {
     const Evidence evidence = facts.evidence.value(problem.id);
+    if (work.kind == Kind::Drain && !evidence.application.isEmpty() &&
+        strands(work, evidence.application, facts))
+        return false;
     if (problem.rule == u"ingress.route")
         return problem.cause.contains(u"no endpoints") &&
                work.applications.contains(evidence.application);

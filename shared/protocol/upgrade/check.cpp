@@ -223,15 +223,23 @@ Findings checkPortsAndRoutes(const History &history, const Objects &objects)
     return found;
 }
 
-Findings checkScripts(const QMap<QString, QStringList> &additions)
+Findings checkScripts(const Facts &facts)
 {
     Findings found;
-    for (const auto &[name, used] : additions.asKeyValueRange()) {
+    for (const auto &[name, used] : facts.scriptAdditions.asKeyValueRange()) {
         if (!used.isEmpty())
             found +=
                 {"script-additions", "Automation/" + name,
                  "Its script will fail where it uses " + used.join(", "),
                  "Use standard JavaScript there, and create it again with --replace"};
+    }
+    for (const auto &[name, calls] : facts.unconsentedCalls.asKeyValueRange()) {
+        if (!calls.isEmpty())
+            found +=
+                {"script-consent", "Automation/" + name,
+                 "Its script will fail if these calls would lose data or leave a site down: " +
+                     calls.join(", "),
+                 "After the upgrade, pass {yes: true} there, and create it again with --replace"};
     }
     return found;
 }
@@ -249,9 +257,9 @@ Findings check(const Facts &facts)
         return {};
 
     const History history = historyOf(facts.system);
-    Findings found =
-        checkWorkloads(history, facts.objects) + checkPortsAndRoutes(history, facts.objects) +
-        checkApplications(history, facts.objects) + checkScripts(facts.scriptAdditions);
+    Findings found = checkWorkloads(history, facts.objects) +
+                     checkPortsAndRoutes(history, facts.objects) +
+                     checkApplications(history, facts.objects) + checkScripts(facts);
     found.removeIf([&facts](const Finding &each) { return facts.accepted.contains(each.id()); });
     std::ranges::stable_sort(found, {}, &Finding::id);
     return found;

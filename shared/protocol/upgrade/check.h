@@ -26,6 +26,7 @@ struct Facts {
     QList<QJsonObject> objects; ///< of kCheckedKinds
     QMap<QString, QStringList> scriptAdditions; ///< qtAdditionsIn(), by the name of the automation
     QSet<QString> accepted;
+    QMap<QString, QStringList> unconsentedCalls = {}; ///< unconsentedCallsIn(), likewise
 };
 
 /// False once the migration has ended. A cluster without `system` has no record of that.

@@ -118,4 +118,16 @@ QStringList qtAdditionsIn(const QString &source)
     return names;
 }
 
+QStringList unconsentedCallsIn(const QString &source)
+{
+    const QString code = codeOfScript(QStringView(source).left(kMaxScriptLength));
+    if (hasPattern(code, R"(\byes ?:)"))
+        return {};
+    const QString calls = R"(\.(acceptLoss|backup\.delete|drain|mesh\.enable|node\.remove|)"
+                          R"(provision\.(?:replace|reset)|removeNode|trash\.empty) ?\()";
+    QStringList names = capturedNames(code, calls).values();
+    names.sort();
+    return names;
+}
+
 } // namespace qd::upgrade

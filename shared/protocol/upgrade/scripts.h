@@ -10,4 +10,8 @@ namespace qd::upgrade {
 /// type, as in `"" + buffer`. The work is linear, and ends after the first 2 Mi characters.
 QStringList qtAdditionsIn(const QString &source);
 
+/// The calls that may now need consent, such as "trash.empty", unless the script gives consent
+/// somewhere. By the text, a handle's `remove()` cannot be told from others, so it is missed.
+QStringList unconsentedCallsIn(const QString &source);
+
 } // namespace qd::upgrade

@@ -7,11 +7,6 @@
 namespace qd::cli {
 namespace {
 
-const QString kCostOfMesh = QStringLiteral(
-    "Each node gets a permanent address inside WireGuard, and its agent restarts. Pods keep\n"
-    "running. Nodes then serve the ports 7443 and 6443 on all their addresses. Every node\n"
-    "needs wireguard-tools, and the UDP ports 51871 and 51872. This cannot be undone.");
-
 Cell meshPathCell(const MeshLink &link)
 {
     switch (link.path) {
@@ -65,10 +60,6 @@ void showMeshStatus(Invocation &run)
 
 void moveOntoMesh(Invocation &run)
 {
-    if (!confirmAtPrompt(run, kCostOfMesh + "\nEnable the mesh?")) {
-        run.out().error("Cancelled");
-        return run.finish(exit_status::failed);
-    }
     const auto progress = [&run](const QString &step) { run.out().note(visible(step)); };
     session::enableMesh(run.client(), run.values().text("network"), progress)
         .spawn(run.keep(std::make_unique<QObject>()), [&run](const Result<void> &done) {
@@ -90,12 +81,18 @@ QList<Applet> meshApplets()
     Applet enable;
     enable.words = QStringList{"mesh", "enable"};
     enable.summary = "Move the nodes onto a mesh, so that nodes on other networks can join.";
-    enable.details = kCostOfMesh + "\nRepeat the command to resume it.";
+    enable.details =
+        "Each node gets a permanent address inside WireGuard, and its agent restarts. Every\n"
+        "node needs wireguard-tools, and the UDP ports 51871 and 51872. This cannot be undone.\n"
+        "Repeat the command to resume it.";
     enable.options = {
         singleOption("network", "CIDR", "a private /16 (default: 10.209.0.0/16 if it is free)"),
-        {"yes", {}, "do not ask for confirmation"}};
+        consentOption()};
     enable.examples = QStringList{"qdctl mesh enable"};
-    enable.run = moveOntoMesh;
+    enable.run = [](Invocation &run) {
+        withConsent(
+            run, api::kMeshEnable.name, {}, "Enable the mesh?", [&run] { moveOntoMesh(run); });
+    };
     return {status, enable};
 }
 

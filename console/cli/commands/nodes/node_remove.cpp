@@ -1,31 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/core/confirm.h"
 #include "console/cli/core/named_node.h"
+#include "console/cli/core/workload_output.h"
 #include "console/client/api/membership_waits.h"
-#include "shared/protocol/api/methods/volumes.h"
+#include "shared/protocol/api/methods/cluster.h"
 
 namespace qd::cli {
 namespace {
-
-using VolumeListing = Result<api::Items<LocalVolume>>;
-
-QStringList lossesOfRemoval(const Node &node, const VolumeListing &volumes)
-{
-    if (!volumes)
-        return {"Cannot check which volumes would be lost: " + volumes.error().text()};
-    QStringList names;
-    for (const LocalVolume &volume : volumes->items) {
-        if (volume.isLostWith(node.name))
-            names.append(volume.claim.isEmpty() ? volume.name : volume.claim);
-    }
-    if (names.isEmpty())
-        return {};
-    return {
-        node.name + " has the only copy of these volumes: " + names.join(", "),
-        "The cluster loses what no backup has. To keep them, " +
-            QString(node.state == Node::State::Lost ? "start the node and " : "") +
-            "run `qdctl node drain " + node.name + "` first."};
-}
 
 void removeConfirmedNode(Invocation &run, const Node &node)
 {
@@ -42,16 +23,15 @@ void remove(Invocation &run)
 {
     const QString name = run.values().text(QStringLiteral("NODE"));
     withNode(run, name, [&run](const Node &node, const QList<Node> &) {
-        run.settle(run.call(api::kVolumeList), [&run, node](const VolumeListing &volumes) {
-            withSiteWarnings(
-                run, node, session::Departure::Whole,
-                [&run, node, volumes](const QStringList &sites) {
-                    if (!confirmLosses(
-                            run, sites + lossesOfRemoval(node, volumes), "Remove the node?"))
-                        return run.fail({code::cancelled, "Cancelled"});
-                    removeConfirmedNode(run, node);
-                });
-        });
+        withSiteWarnings(
+            run, node, session::Departure::WithConsent,
+            [&run, node](const QStringList &interrupted) {
+                if (!run.json())
+                    printWarnings(run.out(), interrupted);
+                withConsent(
+                    run, api::kNodeRemove.name, api::toMap(api::NodeId{node.id}),
+                    "Remove the node?", [&run, node] { removeConfirmedNode(run, node); });
+            });
     });
 }
 
@@ -67,9 +47,9 @@ Applet nodeRemoveApplet()
         "The node's agent stops its units and pods and exits. To add the node again, run\n"
         "a new join command on it, which keeps its volumes and its images. The request is\n"
         "rejected if the remaining reachable members would not form a quorum. If the leader is\n"
-        "removed, another member takes over. Volumes and sites that depend on the node are\n"
-        "listed first, and at a shell prompt you are asked to confirm.";
-    applet.options = {{"yes", {}, "do not ask for confirmation", QLatin1Char('y')}};
+        "removed, another member takes over. If the node has the only copy of a volume, or a\n"
+        "site would stay down without it, the removal needs your consent.";
+    applet.options = {consentOption()};
     applet.arguments = {{"NODE", "node name or ID, as shown by `qdctl node list`"}};
     applet.examples = QStringList{"qdctl node remove node-3"};
     applet.exits =

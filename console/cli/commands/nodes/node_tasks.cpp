@@ -3,7 +3,9 @@
 #include "console/cli/core/named_node.h"
 #include "console/cli/core/task_progress.h"
 #include "console/cli/core/workload_output.h"
+#include "shared/async/async.h"
 #include "shared/protocol/api/methods/fleet.h"
+#include "shared/protocol/model/pod_move.h"
 
 namespace qd::cli {
 namespace {
@@ -25,6 +27,43 @@ Applet applet(const char *verb, const char *told, const api::Method<api::NodeId,
     return out;
 }
 
+/// Prints the sites that the drain interrupts, and the data that does not move.
+Task<> announceDrain(Invocation *run, Node node)
+{
+    if (run->json())
+        co_return {};
+    QD_CO_TRY_ASSIGN(
+        warnings,
+        co_await session::siteWarnings(run->client(), node, session::Departure::WithConsent));
+    printWarnings(run->out(), *warnings);
+
+    if (run->values().has("dry-run")) { // its plan names the data
+        const QCborMap request = api::toMap(api::Drain{node.id});
+        QD_CO_TRY_ASSIGN(
+            losses, co_await session::lossesOf(run->client(), api::kNodeDrain.name, request));
+        printWarnings(run->out(), *losses);
+        co_return {};
+    }
+    auto planning = fromFuture(run->api().fleetPlan(node.id, {}));
+    QD_CO_TRY_ASSIGN(plan, co_await planning);
+    for (const UnitMove &move : plan->moves) {
+        if (leavesData(move))
+            run->out().note(visible(move.unit + ": " + move.reason));
+    }
+    co_return {};
+}
+
+void beginDrain(
+    Invocation &run, const api::Drain &request, const Node &node, const QList<Node> &all)
+{
+    run.then(run.call(api::kNodeDrain, request), [&run, node, all](const FleetTask &task) {
+        if (!run.values().has(QStringLiteral("no-wait")))
+            return followTask(run, task, all);
+        run.succeed(
+            codec::toJson(task), QStringLiteral("%1 is being drained").arg(visible(node.name)));
+    });
+}
+
 void drain(Invocation &run)
 {
     const auto seconds = secondsOf(run, QStringLiteral("deadline"));
@@ -36,22 +75,15 @@ void drain(Invocation &run)
         if (run.values().has(QStringLiteral("dry-run")))
             return showPlan(run, node.id, all);
         const api::Drain request{node.id, *seconds, atOnce, run.values().has("force")};
-        const auto asked = run.call(api::kNodeDrain, request);
-        run.then(asked, [&run, node, all](const FleetTask &task) {
-            if (!run.values().has(QStringLiteral("no-wait")))
-                return followTask(run, task, all);
-            run.succeed(
-                codec::toJson(task), QStringLiteral("%1 is being drained").arg(visible(node.name)));
-        });
+        withConsent(
+            run, api::kNodeDrain.name, api::toMap(request), "Drain the node?",
+            [&run, request, node, all] { beginDrain(run, request, node, all); });
     };
     withNode(run, name, [&run, begin](const Node &node, const QList<Node> &all) {
-        withSiteWarnings(
-            run, node, session::Departure::Drain,
-            [&run, begin, node, all](const QStringList &sites) {
-                if (!run.json())
-                    printWarnings(run.out(), sites);
-                begin(node, all);
-            });
+        announceDrain(&run, node).spawn(&run, [&run, begin, node, all](const Result<void> &shown) {
+            if (!run.isOver())
+                shown ? begin(node, all) : run.fail(shown.error());
+        });
     });
 }
 
@@ -67,7 +99,8 @@ Applet drainApplet()
         "`qdctl node uncordon` cancels it; until then, the node accepts no new units.\n"
         "Pods are evicted, one ready pod of a workload at a time. DaemonSet pods stay.\n"
         "Local volumes are copied to other nodes, and their pods follow them.\n"
-        "If the node has pods without a controller, the drain is refused unless it is forced.";
+        "If the node has pods without a controller, the drain is refused unless it is forced.\n"
+        "A drain that would leave a site down needs your consent.";
     out.arguments = {{"NODE", "node name or ID, as shown by `qdctl node list`"}};
     out.options = {
         {"deadline", "TIME",
@@ -79,6 +112,7 @@ Applet drainApplet()
          {},
          true},
         {"force", {}, "also delete pods without a controller; nothing replaces them"},
+        consentOption(),
         {"no-wait", {}, "submit the request without waiting for it to complete"},
         {"dry-run", {}, "only show where each unit would move and which units cannot move"}};
     out.examples =

@@ -59,37 +59,20 @@ void reportMachines(Invocation &run, const provision::Plan &plan, const Result<v
     result ? run.finish() : run.fail(result.error());
 }
 
-/// The checks have found the volumes that would be lost.
-bool confirmDeparture(Invocation &run, const provision::Plan &plan)
+Result<void> approvePlan(Invocation &run, const provision::Plan &plan)
 {
-    const bool resets = plan.request.action == Action::Reset;
-    QStringList losses;
-    for (const provision::Machine &machine : plan.machines) {
-        for (const QString &warning : machine.warnings) {
-            if (resets || machine.isReplaced)
-                losses.append(machine.name() + ": " + warning);
-        }
-    }
-    if (!resets)
-        return confirmLosses(run, losses, "Replace the node?");
-    const QString question = "Delete the data of " + plan.request.machines.join(", ") + u'?';
-    return losses.isEmpty() ? confirmAtPrompt(run, question) : confirmLosses(run, losses, question);
-}
-
-/// Both the mesh and a public node change things for the applications that already run.
-bool confirmMesh(Invocation &run, const provision::Plan &plan)
-{
-    if (plan.request.founds())
-        return true;
+    // A public node changes things for the applications that already run.
     QStringList changes;
-    if (!plan.network.reason.isEmpty())
-        changes << "Each agent restarts to turn the WireGuard mesh on, because " +
-                       plan.network.reason;
     for (const provision::Machine &machine : plan.machines) {
-        if (machine.warnings.contains(provision::kPublicNodeWarning))
+        if (!plan.request.founds() && machine.warnings.contains(provision::kPublicNodeWarning))
             changes << machine.name() + ": " + provision::kPublicNodeWarning;
     }
-    return confirmLosses(run, changes, "Continue?");
+
+    if (const QStringList losses = plan.losses(); !losses.isEmpty())
+        return obtainConsent(run, losses + changes, "Continue?");
+    if (!confirmLosses(run, changes, "Continue?"))
+        return fail(code::cancelled, "Cancelled");
+    return {};
 }
 
 void provisionMachines(Action action, Invocation &run)
@@ -138,9 +121,7 @@ void provisionMachines(Action action, Invocation &run)
             if (run.values().has("verbose"))
                 run.out().note(visible(machine.name()) + "| " + line);
         });
-    const auto approves = [&run, job] {
-        return confirmMesh(run, job->plan()) && confirmDeparture(run, job->plan());
-    };
+    const auto approves = [&run, job] { return approvePlan(run, job->plan()); };
     const TaskHandle task =
         (isDry ? job->check() : job->apply(approves)).spawn(job, [&run, job](const auto &result) {
             reportMachines(run, job->plan(), result);
@@ -172,8 +153,7 @@ QList<Option> provisionOptions(Action action)
           {},
           action == Action::Upgrade ? "also upgrade a degraded cluster"
                                     : "give up stuck workloads and a dead node's volumes"}},
-        {action != Action::Create && action != Action::Upgrade,
-         {"yes", {}, "do not ask for confirmation"}},
+        {action != Action::Create && action != Action::Upgrade, consentOption()},
         {true, {"ssh-user", "USER", "root, or a user with sudo (default: as ssh chooses)"}},
         {true, {"via", "HOST", "SSH jump host, as [user@]host[:port]"}},
         {true, {"identity", "FILE", "log in with only this SSH key"}},

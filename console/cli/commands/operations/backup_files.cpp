@@ -152,33 +152,10 @@ void startBackupGet(Invocation &run)
     });
 }
 
-/// Empty if there is no such backup, which the cluster then reports.
-QStringList lossesOfDeletion(const QString &id, QList<Backup> backups)
-{
-    const auto found = std::ranges::find(backups, id, &Backup::id);
-    if (found == backups.end())
-        return {};
-    const Backup doomed = backups.takeAt(found - backups.begin());
-    QStringList losses(
-        "The backup " + id + " (" + ageText(doomed.created) + ") will be deleted permanently.");
-    QStringList unique = doomed.volumes;
-    for (const Backup &other : std::as_const(backups)) {
-        if (other.state != u"damaged")
-            unique.removeIf([&](const QString &claim) { return other.volumes.contains(claim); });
-    }
-    if (backups.isEmpty())
-        losses.append("It is the only backup.");
-    else if (!unique.isEmpty())
-        losses.append("No other backup has " + unique.join(", ") + u'.');
-    return losses;
-}
-
 void deleteBackupById(Invocation &run)
 {
     const api::BackupId request{run.values().text("ID")};
-    run.then(run.call(api::kBackupList), [&run, request](const api::Items<Backup> &all) {
-        if (!confirmLosses(run, lossesOfDeletion(request.id, all.items), "Delete it?"))
-            return run.fail({code::cancelled, "Cancelled"});
+    withConsent(run, api::kBackupDelete.name, api::toMap(request), "Delete it?", [&run, request] {
         followBackupJob(run, session::openStream(run.client(), api::kBackupDelete, request));
     });
 }
@@ -217,7 +194,7 @@ QList<Applet> backupFileApplets()
     Applet remove = makeApplet(
         "backup delete", api::kBackupDelete.help, {{"ID", "as in `qdctl backup list`"}},
         "20261228-030000", deleteBackupById);
-    remove.options = {{"yes", {}, "do not ask for confirmation", QLatin1Char('y')}};
+    remove.options = {consentOption()};
     return {list, get, remove};
 }
 

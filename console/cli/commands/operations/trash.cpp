@@ -81,16 +81,12 @@ void emptyTrash(Invocation &run)
     if (request.all != request.name.isEmpty())
         return run.fail({code::badInput, "Name one entry, or pass --all"});
     const QString subject = request.all ? "everything in the trash" : visible(request.name);
-    if (!confirmAtPrompt(run, "This cannot be undone.\nDelete " + subject + " permanently?")) {
-        run.out().error("Cancelled");
-        return run.finish(exit_status::failed);
-    }
-    run.then(
-        run.call(api::kTrashEmpty, request, kTrashCallOptions),
-        [&run, subject](const api::Items<TrashEntry> &gone) {
-            run.succeed(
-                {{"items", jsonArrayOf(gone.items)}}, "Deleted " + subject + " permanently");
-        });
+    const auto report = [&run, subject](const api::Items<TrashEntry> &gone) {
+        run.succeed({{"items", jsonArrayOf(gone.items)}}, "Deleted " + subject + " permanently");
+    };
+    withConsent(run, api::kTrashEmpty.name, api::toMap(request), "Delete it?", [=, &run] {
+        run.then(run.call(api::kTrashEmpty, request, kTrashCallOptions), report);
+    });
 }
 
 } // namespace
@@ -120,9 +116,7 @@ QList<Applet> trashApplets()
         {.words = {"trash", "empty"},
          .summary = "Delete one entry of the trash, or all, permanently.",
          .arguments = {{"ENTRY", entry, Argument::Count::Optional}},
-         .options =
-             {{"all", {}, "delete all entries"},
-              {"yes", {}, "do not ask for confirmation", QLatin1Char('y')}},
+         .options = {{"all", {}, "delete all entries"}, consentOption()},
          .examples = {"qdctl trash empty shop", "qdctl trash empty --all"},
          .run = emptyTrash}};
 }

@@ -141,14 +141,14 @@ void replicateVolume(Invocation &run)
 void acceptVolumeLoss(Invocation &run)
 {
     const QString name = run.values().text("VOLUME");
-    if (!confirmAtPrompt(
-            run, "The outdated copy lacks the latest writes. Turn off the node with the current "
-                 "one first.\nContinue " +
-                     name + " without them?"))
-        return run.fail({code::cancelled, "Cancelled"});
-    run.then(run.call(api::kVolumeAcceptLoss, {name}), [&run, name] {
-        run.succeed({{"name", name}}, name + " continues with the remaining copy");
-    });
+    const auto accept = [&run, name] {
+        run.then(run.call(api::kVolumeAcceptLoss, {name}), [&run, name] {
+            run.succeed({{"name", name}}, name + " continues with the remaining copy");
+        });
+    };
+    withConsent(
+        run, api::kVolumeAcceptLoss.name, api::toMap(api::Name{name}), "Continue without them?",
+        accept);
 }
 
 void listNodeRisks(Invocation &run)
@@ -237,7 +237,7 @@ QList<Applet> volumeApplets()
          .summary = "Continue a replicated volume with its outdated copy.",
          .details = "If the current copy returns, it is kept as a fenced copy.",
          .arguments = {volume},
-         .options = {{"yes", {}, "do not ask for confirmation", QLatin1Char('y')}},
+         .options = {consentOption()},
          .examples = {"qdctl volume accept-loss default/data-notes-0"},
          .run = acceptVolumeLoss},
         {.words = {"node", "risks"},

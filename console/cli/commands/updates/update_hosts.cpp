@@ -171,6 +171,8 @@ void confirmHostDowntime(Invocation &run, const std::function<void()> &next)
                 " is the only node. Its sites are down whenever an update needs a reboot.");
         if (confirmLosses(run, losses, "Continue?"))
             next();
+        else
+            run.fail({code::cancelled, "Cancelled"});
     });
 }
 

@@ -67,8 +67,9 @@ struct LostSite {
     QString site;        ///< a host, or a published port such as ":8080"
     QString application; ///< "NAMESPACE/NAME"; empty for the route of a unit
     QString cause;
-    bool isEntrance = false; ///< the cause is the node's ingress, which a drain leaves running
-    QD_FIELDS(site, application, cause, isEntrance)
+    bool isEntrance = false;   ///< the cause is the node's ingress, which a drain leaves running
+    QStringList stranded = {}; ///< its services that a drain stops, and no other node can run
+    QD_FIELDS(site, application, cause, isEntrance, stranded)
 };
 
 inline constexpr Method<NodeId, Items<LostSite>> kNodeSites{
