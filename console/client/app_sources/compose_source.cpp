@@ -216,6 +216,7 @@ Result<void> convertCompose(Draft &draft, const ComposeInput &input)
     if (input.isReplay) {
         copyUploadChecksums(project->objects, draft.stored.objects);
         project->uploads.clear();
+        project->watched.clear();
     }
     const bool isCheckout = source.origin == origin::kGit; // in a new directory each time
     if (isCheckout)

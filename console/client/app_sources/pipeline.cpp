@@ -256,6 +256,9 @@ Task<Draft> withCompose(Client client, Draft draft, ComposeInput input)
     QD_CO_TRY_ASSIGN(doubts, co_await deploy::checkOrigin(client, *draft.project));
     QD_CO_TRY(co_await checkRenamedProject(client, draft, input.options.host));
     draft.doubts = *doubts;
+    QD_CO_TRY_ASSIGN(
+        versioned, co_await project::withFileVersions(*draft.project, draft.stored.objects));
+    draft.project = *versioned;
     co_return draft;
 }
 

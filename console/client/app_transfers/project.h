@@ -25,6 +25,10 @@ struct BuildOptions {
 Task<compose::Project>
 build(session::Client *session, compose::Project project, BuildOptions options, Progress progress);
 
+/// Before planning: makes a service's template change with the files of Project::watched. One that
+/// has none of them here keeps the version that it has in `deployed`.
+Task<compose::Project> withFileVersions(compose::Project project, QList<QJsonObject> deployed);
+
 /// A line of a plan, such as "deletes ./media/a.jpg".
 struct FileChange {
     QString text;

@@ -150,7 +150,8 @@ Task<> synchronize(
 
     for (const ServiceFiles &each : std::as_const(services))
         noteRollbacks(*ledger, each.history, *remote);
-    const UploadPlan plan = planUpload(local->files, *remote, *ledger);
+    QD_CO_TRY_ASSIGN(planned, planUpload(local->files, *remote, *ledger));
+    const UploadPlan &plan = *planned;
     for (const ServiceFiles &each : std::as_const(services))
         QD_CO_TRY(co_await recordUpload(
             tool, each, configurationEntries(each, plan, local->files), &*remote));
@@ -163,8 +164,6 @@ Task<> synchronize(
     }
 
     local->warnings += plan.warnings;
-    if (plan.hasConflicts)
-        local->digest.clear();
     *manifest = Manifest::of(plan.after, *remote, local->files);
     co_return co_await writeClaimFile(tool, kLedgerPath, encodeLedger(plan.after));
 }

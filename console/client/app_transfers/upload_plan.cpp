@@ -120,29 +120,31 @@ bool isDeletable(const LocalFiles &local, const std::string &path)
     return parent && !parent->isWritable;
 }
 
-UploadPlan planUpload(const LocalFiles &local, const RemoteFiles &remote, Ledger ledger)
+Result<UploadPlan> planUpload(const LocalFiles &local, const RemoteFiles &remote, Ledger ledger)
 {
     for (auto &[path, last] : ledger) {
         const tree::Header there = lookUp(remote, path);
         if (std::exchange(last.pending, {}) == there.stamp && there.type != Type::End)
             last = {there.stamp, {}, there.access};
     }
-    // A mix of two versions would corrupt a database, so one conflict holds back its whole source.
-    std::map<std::string, QStringList> conflicts;
+    // A mix of two versions would corrupt a database, and new services must not run on old files.
+    QStringList conflicts;
     for (const auto &[path, file] : local) {
         if (judge(file, lookUp(remote, path), lookUp(ledger, path)) == Verdict::Conflict)
-            conflicts[file.root] += shownPath(path);
+            conflicts += shownPath(path);
     }
+    if (!conflicts.isEmpty())
+        return fail(
+            code::badInput,
+            "The cluster has its own version of " + someOf(conflicts) +
+                ", so nothing was uploaded or deployed. Copy the right version either way with "
+                "qdctl compose cp, or remove the other one");
+
     UploadPlan plan{ledger, ledger};
     for (const auto &[path, file] : local) {
         const tree::Header there = lookUp(remote, path);
         const Uploaded last = lookUp(ledger, path);
         const Verdict verdict = judge(file, there, last);
-        // Beside a conflict, an empty file may be a database's log. runc 1.1's are executable.
-        const bool isHarmless =
-            verdict == Verdict::FillMountPoint && (there.access.mode & 0100) != 0;
-        if (conflicts.contains(file.root) && !isHarmless)
-            continue;
         if (verdict != Verdict::Unchanged && verdict != Verdict::Adopt)
             planSending(plan, file, there, verdict);
         else if (
@@ -154,12 +156,6 @@ UploadPlan planUpload(const LocalFiles &local, const RemoteFiles &remote, Ledger
         if (verdict == Verdict::Adopt && file.type == Type::File)
             plan.after[path].stamp = there.stamp;
     }
-    for (const auto &[root, paths] : conflicts)
-        plan.warnings +=
-            "Changes in " + shownPath(root) +
-            " were not uploaded: the cluster has its own version of " + someOf(paths) +
-            ". Copy the right version either way with qdctl compose cp, or remove the local one";
-    plan.hasConflicts = !conflicts.empty();
     planDeletions(plan, local, remote);
     return plan;
 }

@@ -38,10 +38,10 @@ struct UploadPlan {
     Ledger after;
     std::vector<tree::Entry> entries = {};
     QStringList warnings = {};
-    bool hasConflicts = false;
 };
 
-UploadPlan planUpload(const LocalFiles &local, const RemoteFiles &remote, Ledger ledger);
+/// Fails if a file has changed both here and in the cluster.
+Result<UploadPlan> planUpload(const LocalFiles &local, const RemoteFiles &remote, Ledger ledger);
 /// The disk space that the receiver needs. A replaced file frees none, because it is kept.
 qint64 roomFor(const std::vector<tree::Entry> &entries);
 /// As in the Compose file.

@@ -100,6 +100,13 @@ struct Upload {
     bool isWritable = false;
 };
 
+/// A local file or directory whose changes concern its service, and which the conversion has not read.
+struct WatchedSource {
+    QString service; ///< the name of its objects
+    QString source;
+    bool isInPlace = false; ///< its changes need no deployment, unless the service has ended
+};
+
 /// An image that is built on this machine.
 struct Build {
     QString service;            ///< the name of its objects
@@ -126,6 +133,7 @@ struct Project {
     QList<Build> builds = {};
     QStringList files = {};                    ///< the Compose files
     QMap<QString, QString> unservedHosts = {}; ///< of Traefik's routers, with the reason
+    QList<WatchedSource> watched = {};
 };
 
 /// An error's message starts with "FILE:LINE: ", and its details have "file" and "line".

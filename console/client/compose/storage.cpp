@@ -210,6 +210,8 @@ bool addTransfer(Workload &w, const Value &source, bool isWritten)
             isSmall ? tree.hash.result() : QByteArray::number(info.modifiedMs);
         w.annotations[key] =
             sha256Hex(w.annotations.value(key).toString().toUtf8() + version).left(6);
+    } else if (!isSmall) {
+        w.context.project.watched += WatchedSource{w.name, source.text()};
     }
     return !isEmpty;
 }
@@ -255,12 +257,23 @@ void addNodePath(Workload &w, const Value &entry, bool isReadOnly)
             "HostToContainer";
 }
 
+bool isWrittenByProject(Workload &w, const Value &entry)
+{
+    const QString source = entry["source"].text();
+    w.context.spend(entry, kValueCost * w.survey.writablePaths.size());
+    return std::ranges::any_of(w.survey.writablePaths, [&source](const QString &path) {
+        return isPathWithin(path, source) || isPathWithin(source, path);
+    });
+}
+
 void addInPlace(Workload &w, const Value &entry, bool isReadOnly)
 {
     const Value &source = entry["source"];
     w.context.project.mountsDirectories = true;
     if (!w.context.files.info(source.text()).isFile)
         w.unshared[os::relativePath(w.context.directory, source.text())] = true;
+    if (!isWrittenByProject(w, entry))
+        w.context.project.watched += WatchedSource{w.name, source.text(), true};
     warnOfUnshared(w, source, !isReadOnly);
     addNodePath(w, entry, isReadOnly);
 }
@@ -277,10 +290,7 @@ void addLocalPath(Workload &w, const Value &entry, bool isReadOnly)
     }
     if (borrowed.contains(QString()))
         return;
-    w.context.spend(entry, kValueCost * w.survey.writablePaths.size());
-    const bool isWritten = std::ranges::any_of(w.survey.writablePaths, [&](const QString &path) {
-        return isPathWithin(path, source.text()) || isPathWithin(source.text(), path);
-    });
+    const bool isWritten = isWrittenByProject(w, entry);
     warnOfUnshared(w, source, isWritten);
     if (w.context.options.transfers && !w.context.isPortable && addTransfer(w, source, isWritten))
         return mountProjectPath(w, entry, isReadOnly, shown);

@@ -46,8 +46,9 @@ class Files(ComposeCase):
         self.assertEqual(self.shell("cd /data; cat conf db /one.conf; echo *"), "2applatebig conf db link repo\n")
 
         self.write({"data/conf": "3", "data/db": "other"})
-        self.assertIn("its own version of ./data/db", self.compose("up"))
-        self.assertEqual(self.shell("cat /data/conf /data/db"), "2app")
+        self.write({"one.conf": "later"})
+        self.assertIn("its own version of ./data/db", self.compose("up", status=1))
+        self.assertEqual(self.shell("cat /data/conf /data/db /one.conf"), "2applate")
         self.compose("cp", "web:/data/db", "data")
         self.assertNotIn("its own version", self.compose("up"))
         shutil.rmtree(self.root / "data")

@@ -109,6 +109,42 @@ class Uploads(UploadCase):
         self.assertIn("../films/large", self.run_in("player", "replaced"))
 
 
+class LargeDirectories(UploadCase):
+    def define_migration(self, name: str) -> None:
+        mounts = ["./migrations:/migrations:ro", "data:/data"]
+        migrate = {"image": "busybox", "volumes": mounts,
+                   "command": ["sh", "-c", "cd /migrations; echo *.sql >>/data/applied"]}
+        web = {**SERVER, "volumes": ["data:/data"],
+               "depends_on": {"migrate": {"condition": "service_completed_successfully"}}}
+        project = {"services": {"migrate": migrate, "web": web}, "volumes": {"data": {}}}
+        self.write({f"{name}/compose.yaml": json.dumps(project), f"{name}/migrations/1.sql": LARGE})
+
+    @proves()
+    def test_a_new_migration_runs_once(self) -> None:
+        self.define_migration("job")
+        self.run_in("job", "up")
+        self.write({"job/migrations/2.sql": "new"})
+        self.run_in("job", "up")
+        self.assertEqual(self.shell("job", "cat /data/applied"), "1.sql\n1.sql 2.sql\n")
+
+        self.write({"job/migrations/1.sql": LARGE, "job/migrations/2.sql": "new"})  # as a new checkout
+        self.run_in("job", "up")
+        self.cluster.ctl("app", "env", "job", "-s", "web", "MODE=fast", timeout=300)
+        shutil.rmtree(self.path("job/migrations"))
+        self.run_in("job", "up")
+        self.assertEqual(self.shell("job", "cat /data/applied"), "1.sql\n1.sql 2.sql\n")
+
+    @proves()
+    def test_a_server_reads_its_changed_files(self) -> None:
+        web = {**SERVER, "command": ["sh", "-c", "cp /code/version /tmp; " + SERVER["command"][2]],
+               "volumes": ["./code:/code"]}
+        self.write({"code/compose.yaml": json.dumps({"services": {"web": web}}), "code/code/large": LARGE})
+        for version in ("first", "second"):
+            self.write({"code/code/version": version})
+            self.run_in("code", "up")
+            self.assertEqual(self.shell("code", "cat /tmp/version"), version)
+
+
 class Renames(UploadCase):
     def start(self, name: str) -> None:
         self.define(name, "./data:/data")

@@ -48,7 +48,7 @@ project::LocalFiles mediaWith(const QStringList &names)
 
 QString encodedManifestOf(const project::LocalFiles &local)
 {
-    return project::Manifest::of(project::planUpload(local, {}, {}).after, {}, local).encode();
+    return project::Manifest::of(project::planUpload(local, {}, {})->after, {}, local).encode();
 }
 
 QString planAfter(const project::LocalFiles &uploaded, const project::LocalFiles &local)
@@ -140,8 +140,11 @@ private Q_SLOTS:
                     remote[path] = {Type::File, {}, {2, now}};
                 else
                     local[path] = {{{Type::File, {}, {1, now}}, path}, "./project"};
-                const auto plan = project::planUpload(local, remote, ledger);
-                QVERIFY(applicationWrites || !plan.hasConflicts);
+                const auto planned = project::planUpload(local, remote, ledger);
+                QVERIFY(applicationWrites || planned);
+                if (!planned)
+                    continue;
+                const project::UploadPlan &plan = *planned;
                 int stepsUntilCrash = random.bounded(4);
                 for (const tree::Entry &entry : plan.entries) {
                     if (stepsUntilCrash-- <= 0)
@@ -152,11 +155,11 @@ private Q_SLOTS:
                 const project::Ledger &stored = stepsUntilCrash > 0 ? plan.after : plan.before;
                 ledger = project::decodeLedger(project::encodeLedger(stored)).value();
                 QVERIFY(ledger == stored);
-                if (stepsUntilCrash <= 0 || plan.hasConflicts)
+                if (stepsUntilCrash <= 0)
                     continue;
                 for (const auto &[name, file] : local)
                     QVERIFY(remote.at(name).stamp == file.stamp || remote.at(name).stamp.size == 2);
-                QVERIFY(project::planUpload(local, remote, ledger).entries.empty());
+                QVERIFY(project::planUpload(local, remote, ledger)->entries.empty());
             }
         }
     }
@@ -169,12 +172,12 @@ private Q_SLOTS:
             return project::planUpload(
                 {{path, file}}, {{path, {Type::File, {}, {1, there}}}}, ledger);
         };
-        QVERIFY(plan(5'000'001, 5'000'123, {}).hasConflicts);
+        QVERIFY(!plan(5'000'001, 5'000'123, {}));
         const auto copied = plan(5'000'000, 5'000'123, {});
-        QVERIFY(!copied.hasConflicts && copied.entries.empty());
-        const auto changedThere = plan(5'000'000, 7'000'123, copied.after);
-        QVERIFY(!changedThere.hasConflicts && changedThere.entries.empty());
-        QCOMPARE(plan(6'000'000, 5'000'123, copied.after).entries.size(), 1U);
+        QVERIFY(copied && copied->entries.empty());
+        const auto changedThere = plan(5'000'000, 7'000'123, copied->after);
+        QVERIFY(changedThere && changedThere->entries.empty());
+        QCOMPARE(plan(6'000'000, 5'000'123, copied->after)->entries.size(), 1U);
     }
 
     void aPlanNamesTheFiles()
