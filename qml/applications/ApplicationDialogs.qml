@@ -100,7 +100,7 @@ Item {
             choice.errorText = error || reply.warnings.join("\n");
             choice.items = select(reply.items ?? []);
             // A backup that was taken after a node had failed lacks that node's volumes.
-            const counts = choice.items.map(item => item.volumes?.length ?? 0);
+            const counts = choice.items.map(item => item.isFailure ? 0 : item.volumes?.length ?? 0);
             choice.selected = counts.indexOf(Math.max(...counts));
             list.positionViewAtIndex(choice.selected, ListView.Contain);
         });

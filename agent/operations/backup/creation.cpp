@@ -193,9 +193,11 @@ Task<Backup> backUpClaims(Job job, QString ns, QStringList claims)
     QD_CO_TRY(co_await commitBackup(job, &*open, manifest));
     const Backup row = StoredRow::of(open->contents.backups.last()).toBackup();
     const auto expired = co_await expireBackups(job, &*open);
-    job.record("created", row.id, expired.map([&row] {
+    const auto consistent = requireConsistent(row.id, manifest.flaws);
+    job.record("created", row.id, (consistent ? expired : consistent).map([&row] {
         return QString("Created the backup " + row.id + " of " + row.volumes.join(", "));
     }));
+    QD_CO_TRY(consistent);
     co_return row;
 }
 
@@ -209,15 +211,19 @@ Task<Backup> createBackup(Job job)
     });
     QD_CO_TRY(co_await begin);
     std::optional<Manifest> written;
-    const auto backup = co_await takeBackup(job, startMs, &written);
-    job.record("created", backup.value_or(Backup()).id, backup.map([](const Backup &row) {
+    const auto taken = co_await takeBackup(job, startMs, &written);
+    const auto backup = taken.and_then([&written](const Backup &row) {
+        return requireConsistent(row.id, written->flaws).map([&row] { return row; });
+    });
+    job.record("created", taken.value_or(Backup()).id, backup.map([](const Backup &row) {
         return "Created the backup " + row.id;
     }));
     auto end = job.catalog.edit([&](State &state) {
         state.isUnfinished = false;
-        state.error = backup ? QString() : backup.error().text();
+        state.error = taken ? QString() : taken.error().text(); // flaws have their own problem
+        // The cause of a flaw usually lasts, so a retry would only pause the pods every hour.
         if (written && written->missing.isEmpty())
-            state.successMs = startMs;
+            (written->flaws.isEmpty() ? state.successMs : state.scheduledMs) = startMs;
         if (written)
             state.flaws = written->flaws;
         return Result<void>();

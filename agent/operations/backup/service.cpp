@@ -473,7 +473,7 @@ QList<operations::Sample> Service::samples() const
          "The start of the last complete backup; 0 if there is none.",
          double(state->successMs) / 1000},
         {"quarterdeck_backup_failed", "Whether the last backup or verification failed.",
-         double(!failureOf(state, isRunning).isEmpty())},
+         double(!failureOf(state, isRunning).isEmpty() || !state->flaws.isEmpty())},
         {"quarterdeck_backup_missed", "Whether a scheduled backup is overdue.",
          double(missedSinceMs(*state, isRunning, nowMs()) != 0)},
         {"quarterdeck_backups", "The number of backups at the target.", double(m_backups.size())}};

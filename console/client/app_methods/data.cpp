@@ -114,6 +114,9 @@ Task<QList<Backup>> readBackups(const Target *target)
         const QStringList saved = std::exchange(each.volumes, claims);
         each.volumes.removeIf(
             [&](const QString &name) { return !saved.contains(target->ns + u'/' + name); });
+        const QStringList flawed = std::exchange(each.inconsistentVolumes, each.volumes);
+        each.inconsistentVolumes.removeIf(
+            [&](const QString &name) { return !flawed.contains(target->ns + u'/' + name); });
         if (!each.volumes.isEmpty())
             found.prepend(each);
     }
@@ -142,8 +145,6 @@ Response backUp(Target *target, NamedRequest)
         if (!backup->volumes.contains(request.ns + u'/' + claim))
             target->warnings += "Backups exclude the volume " + claim;
     }
-    if (backup->state == u"inconsistent")
-        target->warnings += backup->message;
     co_return QJsonObject{
         {"id", backup->id}, {"message", QObject::tr("Created the backup %1").arg(backup->id)}};
 }

@@ -165,8 +165,14 @@ Response restore(Target *target, RestoreRequest request)
     QD_CO_TRY_ASSIGN(found, co_await readBackups(target));
     const QString id = request.id;
     const auto backup = std::ranges::find_if(*found, [&id](const Backup &each) {
-        return id.isEmpty() ? each.state != u"damaged" : each.id == id;
+        return id.isEmpty() ? isDefaultForRestore(each) : each.id == id;
     });
+    if (id.isEmpty() && backup != found->begin()) {
+        const QString skipped = "The newest backup, " + found->first().id + ", is " +
+                                found->first().state + ", and is restored only if you name it";
+        QD_CO_TRY(require(backup != found->end(), skipped));
+        target->warnings += skipped;
+    }
     if (backup == found->end())
         co_return fail(code::notFound, (target->key() + " has no backup " + id).trimmed());
     for (const QString &claim : boundClaimsOf(*target)) {

@@ -149,7 +149,7 @@ struct RollbackRequest {
 
 struct RestoreRequest {
     QString name;
-    QString id = {}; ///< of the backup; empty: the newest
+    QString id = {}; ///< of the backup; empty: the newest consistent one
     bool wait = true;
     int timeout = kDefaultTimeout;
     QD_FIELDS(name, id, wait, timeout)

@@ -105,10 +105,13 @@ TimelinePoint backupPoint(const TimelineFacts &facts, const Backup &backup)
     const qint64 ms = backup.created.toMSecsSinceEpoch();
     // "partial" only means that it is not of the whole cluster.
     const bool isDamaged = backup.state == u"damaged";
-    const bool isDoubtful = !matchesWhole(backup.state, "complete|partial");
+    const bool isDoubtful = !isDefaultForRestore(backup) || backup.state == u"incomplete";
+    const QString title = isDamaged ? QObject::tr("Damaged backup")
+                          : backup.inconsistentVolumes.isEmpty() ? QObject::tr("Backup")
+                                                                 : QObject::tr("Inconsistent backup");
     return writtenBy(
         revisionAt(facts, ms),
-        {backup.id, "backup", ms, isDamaged ? QObject::tr("Damaged backup") : QObject::tr("Backup"),
+        {backup.id, "backup", ms, title,
          isDoubtful ? backup.message : QObject::tr("Volumes: %1").arg(backup.volumes.join(", ")),
          isDoubtful, 0, isDamaged ? QStringList() : backup.volumes});
 }
@@ -325,6 +328,9 @@ QList<WayBack> waysTo(
     const auto data = std::ranges::find_if(all, [&](const TimelinePoint &each) {
         if (matchesWhole(point.kind, "backup|displaced|removal"))
             return each.id == point.id && !each.volumes.isEmpty();
+        const auto backup = std::ranges::find(facts.backups, each.id, &Backup::id);
+        if (backup != facts.backups.end() && !isDefaultForRestore(*backup))
+            return false;
         return point.revision > 0 && each.revisionId == point.revisionId &&
                hasAllVolumes(facts, each, revision.objects) &&
                (point.kind == u"deployment" || each.timeMs <= point.timeMs);
@@ -345,6 +351,11 @@ QList<WayBack> waysTo(
 }
 
 } // namespace
+
+bool isDefaultForRestore(const Backup &backup)
+{
+    return backup.state != u"damaged" && backup.inconsistentVolumes.isEmpty();
+}
 
 QList<TimelinePoint> buildTimeline(TimelineFacts facts)
 {

@@ -53,6 +53,9 @@ inline QString dataBeforeUpgrade(const deploy::Revision &revision)
                                                              : QString();
 }
 
+/// Whether a restore may choose this one of readBackups() although the user has not named it.
+bool isDefaultForRestore(const Backup &backup);
+
 /// Newest first. The way "both" pairs a revision only with data that it was running on.
 QList<TimelinePoint> buildTimeline(TimelineFacts facts);
 

@@ -21,6 +21,7 @@ struct Backup {
     Q_PROPERTY(QStringList volumes MEMBER volumes)
     Q_PROPERTY(QDateTime verified MEMBER verified)
     Q_PROPERTY(qint64 sequence MEMBER sequence)
+    Q_PROPERTY(QStringList inconsistentVolumes MEMBER inconsistentVolumes)
 
 public:
     QString id; ///< its start in UTC, such as "20261228-031500"
@@ -34,6 +35,8 @@ public:
     QStringList volumes; ///< each "NAMESPACE/CLAIM"
     QDateTime verified;  ///< invalid: never
     qint64 sequence = 0; ///< higher in a later backup, whatever the clocks showed
+    /// Those of `volumes` that are restored from it only if the user names it.
+    QStringList inconsistentVolumes = {};
 
     bool operator==(const Backup &) const = default;
 };

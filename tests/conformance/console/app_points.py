@@ -109,6 +109,25 @@ class Data(PointsCase):
         self.assertEqual(set(self.starts("keys")), {"first"})
 
     @proves()
+    def test_an_inconsistent_backup_fails_and_is_restored_only_by_name(self) -> None:
+        self.deploy("torn")
+        self.deploy("calm")
+        self.inside("torn", "echo good >/data/word")
+        good = self.app("backup", "torn")["id"]
+        self.inside("torn", "echo torn >/data/word; while sleep 0.01; do echo >>/data/busy; done >/dev/null 2>&1 &")
+        self.kubectl("-n", "torn", "annotate", "pod", self.pods("torn")["db"][0], "quarterdeck/backup-pause=0s")
+        self.refused("is inconsistent", "backup", "torn")
+        self.refused("is inconsistent", "update", "torn", "--backup", "web", "--image", f"docker.io/library/{IMAGE}")
+        self.assertIn("is inconsistent", self.cluster.ctl("backup", "create", check=False, timeout=300).stderr)
+        torn = self.app("backups", "torn")["items"][0]["id"]
+
+        self.assertRegex(self.said(self.app("restore", "torn")), f"backup {good}.*{torn}, is inconsistent")
+        self.assertEqual(self.inside("torn", "cat /data/word"), "good")
+        self.app("restore", "torn", torn)
+        self.assertEqual(self.inside("torn", "cat /data/word"), "torn")
+        self.assertIn(f"from the backup {torn}", self.said(self.app("restore", "calm")))  # its own volume is sound
+
+    @proves()
     def test_a_backup_outlasts_ten_revisions(self) -> None:
         self.deploy("ten")
         backup = self.app("backup", "ten")["id"]

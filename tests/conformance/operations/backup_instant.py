@@ -93,8 +93,8 @@ class Instant(PauseCase):
         agent, creation = self.stop_agent_in_pause("slow")
         self.await_writes(log)
         os.kill(agent, signal.SIGCONT)
-        self.assertEqual(creation.result().returncode, 0)
-        self.assertIn("inconsistent", creation.result().stdout)
+        self.assertNotEqual(creation.result().returncode, 0)
+        self.assertIn("inconsistent", creation.result().stderr)
         self.assert_inconsistent("a pause of 5 s was too short")
         self.await_warning(True)
         self.assertNotIn("Unhealthy", [each["reason"] for each in self.api.events("slow")])
@@ -126,7 +126,7 @@ class Obstacles(PauseCase):
         log = self.start_writer("large")
         staging = str(self.volumes / ".staging")
         self.cluster.in_node(1, "mount", "--mkdir", "-t", "tmpfs", "-o", "size=64m", "none", staging)
-        self.backup("create")
+        self.assertIn("is inconsistent", self.create().stderr)
         self.assert_inconsistent("its node lacks the disk space for a copy")
         self.await_warning(True)
         self.stop_pod("large")
@@ -139,12 +139,15 @@ class Obstacles(PauseCase):
         self.assertEqual((self.restore("large") / "log").stat().st_size, size)
 
     @proves()
-    def test_2_a_volume_that_is_never_paused_can_be_restored(self):
+    def test_2_a_volume_that_is_never_paused_is_restored_only_by_name(self):
         self.start_writer("never")
         self.annotate("Pod", "never", "backup-pause", "0s")
-        self.backup("create")
+        self.assertNotEqual(self.create().returncode, 0)
         self.assert_inconsistent("quarterdeck/backup-pause allows no pause")
-        self.assertIn("inconsistent", self.cluster.ctl("volume", "restore", "default/never", "--replace").stdout)
+        restore = "volume", "restore", "default/never", "--replace"
+        self.assertIn("only if you give the ID", self.cluster.ctl(*restore, check=False).stderr)
+        named = self.backup("list")["items"][-1]["id"]
+        self.assertIn("inconsistent", self.cluster.ctl(*restore, "--backup", named).stdout)
 
     @proves()
     def test_3_a_hanging_hook_holds_up_only_its_namespace(self):

@@ -5,6 +5,7 @@
 #include "agent/kube/kinds/custom_resources.h"
 #include "agent/kube/kinds/storage.h"
 #include "agent/operations/backup/engine/destinations.h"
+#include "agent/operations/backup/engine/policy.h"
 #include "agent/operations/backup/engine/volume_source.h"
 #include "agent/operations/saved_objects/engine/manifests.h"
 #include "shared/base/string_utils.h"
@@ -175,6 +176,8 @@ private:
                 "The claim " + key.name +
                     (source ? " has had several volumes" : " has no data in the newest backup") +
                     ". Choose a backup; the oldest is first: " + choicesText(others));
+        if (source && !m_input.isChosen)
+            QD_TRY(requireConsistent(m_input.manifest.id, source->data.flaw));
         if (!volume || (!source && !isCopy() && reuse(*volume, key)))
             return QString();
         QString name = existing ? kube::stringAt(existing->json, "spec.volumeName") : QString();

@@ -73,6 +73,7 @@ QSet<QString> retained(
     QHash<QString, int> partialsLeft;
     for (const QString &name : std::as_const(volumes))
         partialsLeft[name] = kKeptPartial;
+    QHash<QString, int> flawedPartialsLeft = partialsLeft; // retries must not expire a good one
     for (auto backup = backups.rbegin(); backup != backups.rend(); ++backup) {
         if (keepsAll)
             kept.insert(backup->id);
@@ -82,7 +83,8 @@ QSet<QString> retained(
             good.prepend(*backup);
         for (const SavedVolume &volume : backup->volumes) {
             if (backup->isPartial()) { // it never displaces a backup of the cluster
-                if (--partialsLeft[volume.name] >= 0)
+                auto &left = volume.data.flaw.isEmpty() ? partialsLeft : flawedPartialsLeft;
+                if (--left[volume.name] >= 0)
                     kept.insert(backup->id);
                 continue;
             }
@@ -240,6 +242,15 @@ void noteDeletion(State &state, const QList<Manifest> &listed)
         state.scheduledMs = std::max(state.scheduledMs, std::exchange(state.successMs, newestMs));
 }
 
+Result<void> requireConsistent(const QString &id, const QString &flaws)
+{
+    if (flaws.isEmpty())
+        return {};
+    return fail(
+        code::conflict, "The backup " + id + " is inconsistent: " + flaws +
+                            ". A restore uses it, or an earlier one, only if you give the ID");
+}
+
 Result<Manifest> chooseBackup(const Contents &contents, const QString &id)
 {
     QList<Manifest> all = contents.backups;
@@ -258,6 +269,7 @@ Result<Manifest> chooseBackup(const Contents &contents, const QString &id)
         return fail(
             code::conflict,
             "The newest backup, " + newest.id + ", is incomplete: " + newest.missing + remedy);
+    QD_TRY(requireConsistent(newest.id, newest.flaws));
     return newest;
 }
 

@@ -59,8 +59,11 @@ StoredRow StoredRow::of(const Manifest &manifest)
 {
     StoredRow row{manifest, {}};
     row.manifest.volumes.clear();
-    for (const SavedVolume &volume : manifest.volumes)
+    for (const SavedVolume &volume : manifest.volumes) {
         row.claims.append(volume.claim);
+        if (!volume.data.flaw.isEmpty())
+            row.flawedClaims.append(volume.claim);
+    }
     return row;
 }
 
@@ -71,6 +74,7 @@ Backup StoredRow::toBackup() const
     const QString &state = manifest.missing.isEmpty() || manifest.isPartial() ? whole : kIncomplete;
     QStringList remarks{manifest.missing, manifest.flaws};
     remarks.removeAll(QString());
+    const bool mayBeAny = !manifest.flaws.isEmpty() && flawedClaims.isEmpty();
     return {
         .id = manifest.id,
         .created = dateOf(manifest.createdMs),
@@ -82,7 +86,8 @@ Backup StoredRow::toBackup() const
         .releases = manifest.releases,
         .volumes = claims,
         .verified = dateOf(verifiedMs),
-        .sequence = manifest.order()};
+        .sequence = manifest.order(),
+        .inconsistentVolumes = mayBeAny ? claims : flawedClaims};
 }
 
 QDateTime dateOf(qint64 ms)

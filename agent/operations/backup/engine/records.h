@@ -49,7 +49,7 @@ struct Manifest {
     int releases = 0;
     QList<SavedVolume> volumes; ///< each in a tag of its own
     QString carrier;            ///< the snapshot whose tags hold this manifest
-    QString flaws;              ///< those of its volumes, which can be restored all the same
+    QString flaws;              ///< those of its volumes, which are restored only by its ID
     qint64 sequence = 0;        ///< see nextSequence(); 0 in a backup of release 0.2
     QD_FIELDS(
         id, series, clusterName, createdMs, files, missing, sizeBytes, keys, images, releases,
@@ -99,7 +99,7 @@ struct State {
     QString volumes = "all";
     QString schedule;
     Retention keep;
-    qint64 scheduledMs = 0; ///< when the schedule was set
+    qint64 scheduledMs = 0; ///< when the schedule was set, or was met without a success
     qint64 attemptMs = 0;   ///< the start of the last backup
     qint64 successMs = 0;   ///< the start of the last complete one
     bool isUnfinished = false;
@@ -142,7 +142,8 @@ struct StoredRow {
     QStringList claims;
     qint64 verifiedMs = 0;
     QString damage = {};
-    QD_FIELDS(manifest, claims, verifiedMs, damage)
+    QStringList flawedClaims = {}; ///< missing in a row of release 0.5
+    QD_FIELDS(manifest, claims, verifiedMs, damage, flawedClaims)
 
     static StoredRow of(const Manifest &manifest);
     Backup toBackup() const;

@@ -52,6 +52,7 @@ Result<VolumeSource> chooseVolumeSource(
             code::conflict, "The claim " + words.last() +
                                 " has had several volumes. Choose one; the oldest is first: " +
                                 choicesText(sources));
+    QD_TRY(requireConsistent(sources.first().manifest.id, sources.first().volume.data.flaw));
     return sources.first();
 }
 

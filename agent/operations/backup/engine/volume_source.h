@@ -18,7 +18,8 @@ lastBackupsOf(const Contents &contents, const QString &series, const QStringList
 /// "--backup ID (volume NAME, SIZE) or ..."
 QString choicesText(const QList<VolumeSource> &sources);
 
-/// `words` are in order of preference. Without an ID, it fails if they name several volumes.
+/// `words` are in order of preference. Without an ID, it fails if they name several volumes, or
+/// if the newest backup of the volume is inconsistent.
 Result<VolumeSource> chooseVolumeSource(
     const Contents &contents, const QString &series, const QStringList &words, const QString &id);
 

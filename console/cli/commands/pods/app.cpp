@@ -428,7 +428,7 @@ struct AppCommands {
                 "id created state volumes"),
             appApplet(
                 "restore shop", "Replace an application's data with that of a backup.",
-                {app, {"ID", "the backup (default: the newest)", Optional}},
+                {app, {"ID", "the backup (default: the newest consistent one)", Optional}},
                 {yes, noWait, timeout}),
             appApplet(
                 "dump shop shop.sql", "Write a database's contents as SQL.",

@@ -186,7 +186,30 @@ private Q_SLOTS:
         }
         const Expiry plan = planExpiry(contents.backups, {.keep = {1, 0, 0, 0}}, {}, {"data"});
         QCOMPARE(plan.kept, QSet<QString>({"2", "5"}));
-        QCOMPARE(chooseBackup(contents, {})->id, "5");
+        QVERIFY(chooseBackup(contents, {}).error().message.contains("5 is inconsistent"));
+        QCOMPARE(chooseBackup(contents, "5")->id, "5");
+    }
+
+    void inconsistentRetriesDoNotExpireAnApplicationsGoodBackup()
+    {
+        QList<Manifest> backups;
+        for (int number = 1; number <= 8; ++number)
+            backups.append(
+                {.id = QString::number(number),
+                 .createdMs = number,
+                 .missing = kOnlyOneApplication,
+                 .volumes = {{"data", "", {.flaw = number > 1 ? "changed" : ""}}}});
+        const Expiry plan = planExpiry(backups, {}, {}, {"data"});
+        QCOMPARE(plan.kept, QSet<QString>({"1", "4", "5", "6", "7", "8"}));
+    }
+
+    void aRowNamesItsInconsistentVolumes()
+    {
+        StoredRow row = StoredRow::of(
+            {.volumes = {{"1", "a/db"}, {"2", "b/photos", {.flaw = "changed"}}}, .flaws = "changed"});
+        QCOMPARE(row.toBackup().inconsistentVolumes, QStringList("b/photos"));
+        row.flawedClaims.clear(); // as release 0.5 has stored it
+        QCOMPARE(row.toBackup().inconsistentVolumes, row.claims);
     }
 };
 
