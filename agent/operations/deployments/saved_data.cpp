@@ -80,6 +80,13 @@ QList<deploy::RemovedData> SavedData::removals(const Scope &scope) const
         found.append({part.id, last ? last->uid : QString(), part.deletedMs, {}});
         for (const trash::NodeItem &each : part.items)
             found.last().claims += trash::claimNamed(each.item.name).name;
+        for (const trash::Deleted &each : part.objects) { // its volume has yet to reach the trash
+            const kube::ObjectPtr volume = state().find({kube::kinds::kVolume, {}, each.volume});
+            if (each.isReclaimed && volume &&
+                kube::stringAt(volume->json, "spec.claimRef.uid") == each.uid)
+                found.last().claims += each.key.name;
+        }
+        found.last().claims.removeDuplicates();
     }
     return found;
 }

@@ -13,6 +13,7 @@
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/quantity.h"
 #include "shared/formats/kube/status.h"
+#include "shared/protocol/api/methods/node_deployments.h"
 #include "shared/protocol/api/methods/trash.h"
 
 namespace qd::trash {
@@ -91,12 +92,30 @@ struct RestoreRun {
         co_return {};
     }
 
+    /// The plan then waits until the volume has followed its fenced copies to the trash.
+    Task<> releaseVolume(Deleted claim)
+    {
+        const ObjectPtr volume = restore.replace ? volumeToPrune(state(), claim) : nullptr;
+        if (!volume)
+            co_return {};
+        const control::NodeLookup nodes(context.agent);
+        const api::Name request{volume->key.name};
+        auto pruning = control::callPeer(
+            nodes, nodes.self(), api::kNodeDeploymentPrune, request, control::kNoDeadline);
+        QD_CO_TRY(co_await pruning);
+        restore.notes += "The fenced copies of the deleted claim " + claim.key.name +
+                         " are now in the trash, for 7 days";
+        co_return {};
+    }
+
     Task<> plan()
     {
         const QList<Deleted> records = objectsToRestore(state(), catalog.contents(), restore);
         for (const Deleted &record : records) {
-            if (record.key.kind == kinds::kClaim)
-                QD_CO_TRY(co_await keepClaim(record));
+            if (record.key.kind != kinds::kClaim)
+                continue;
+            QD_CO_TRY(co_await keepClaim(record));
+            QD_CO_TRY(co_await releaseVolume(record));
         }
         const ObjectLoader loader = std::bind_front(&Catalog::load, &catalog);
         QD_CO_TRY_ASSIGN(selected, followRecords(state(), catalog.contents(), restore, loader));

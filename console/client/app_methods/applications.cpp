@@ -91,7 +91,7 @@ constinit const Method<RemoveRequest> kRemove{
     "remove", Operation::Change, Operation::Deployed, removeApplication};
 constinit const Method<NamespaceRequest> kDeleted{
     "deleted", Operation::Read, Operation::Any, deleted};
-constinit const Method<ReplaceRequest> kUndelete{
+constinit const Method<UndeleteRequest> kUndelete{
     "undelete", Operation::Change, Operation::Any, undelete};
 constinit const Method<FollowRequest> kFollow{"follow", Operation::Change, Operation::Any, follow};
 constinit const Method<ReplaceRequest> kDeployKey{

@@ -106,7 +106,7 @@ extern const Method<DumpRequest> kDump;
 extern const Method<LoadRequest> kLoad;
 extern const Method<RemoveRequest> kRemove;
 extern const Method<NamespaceRequest> kDeleted;
-extern const Method<ReplaceRequest> kUndelete;
+extern const Method<UndeleteRequest> kUndelete;
 extern const Method<FollowRequest> kFollow;
 extern const Method<ReplaceRequest> kDeployKey;
 extern const Method<WebhookRequest> kWebhook;

@@ -68,7 +68,10 @@ bool isDeployed(const Target &target, const TrashEntry &entry)
 /// Objects without data, of an application that runs: an update that drops a service leaves these.
 bool isLeftover(const Target &target, const TrashEntry &entry)
 {
-    return entry.state == u"ready" && entry.directories.isEmpty() && isDeployed(target, entry);
+    // A volume with fenced copies has no directory in the trash yet.
+    const bool hasData =
+        !entry.directories.isEmpty() || !entry.objects.filter("PersistentVolumeClaim/").isEmpty();
+    return entry.state == u"ready" && !hasData && isDeployed(target, entry);
 }
 
 /// By their IDs or names. Failing that, by a workload, after which `qdctl trash list` names them.
@@ -88,6 +91,17 @@ QList<TrashEntry> entriesNamed(const QList<TrashEntry> &entries, const QString &
             containing += entry;
     }
     return named.isEmpty() ? containing : named;
+}
+
+Task<> awaitRestored(Target *target, QString key)
+{
+    target->ns = key.section(u'/', 0, 0);
+    target->name = key.section(u'/', 1);
+    const auto found = co_await findApplication(target);
+    if (!found && found.error().code == code::notFound) // it has no workloads
+        co_return {};
+    QD_CO_TRY(found);
+    co_return co_await awaitHealthy(target, target->services().value_or(Objects()));
 }
 
 } // namespace
@@ -193,7 +207,7 @@ Response deleted(Target *target, NamespaceRequest)
     co_return QJsonObject{{"items", items}};
 }
 
-Response undelete(Target *target, ReplaceRequest request)
+Response undelete(Target *target, UndeleteRequest request)
 {
     QD_CO_TRY_ASSIGN(all, co_await readDeleted(target));
     QList<TrashEntry> matches = entriesNamed(*all, target->name);
@@ -215,6 +229,10 @@ Response undelete(Target *target, ReplaceRequest request)
             "objects, run qdctl app undelete " + entry.id));
     QD_CO_TRY_ASSIGN(restored, co_await target->call(api::kAppUndelete, wish, Target::kTransferMs));
     target->warnings += restored->notes;
+    if (const auto healthy = co_await awaitRestored(target, entry.name); !healthy) {
+        const QStringList facts = target->warnings + QStringList(entry.name + " is restored, but does not run");
+        co_return fail(healthy.error().during(facts.join(". ")));
+    }
     co_return messageOf(QObject::tr("Restored %1").arg(restored->name));
 }
 

@@ -163,6 +163,14 @@ struct RemoveRequest {
     QD_FIELDS(name, data, wait, timeout)
 };
 
+struct UndeleteRequest {
+    QString name;
+    bool replace = false;
+    bool wait = true;
+    int timeout = kDefaultTimeout;
+    QD_FIELDS(name, replace, wait, timeout)
+};
+
 struct ReplaceRequest {
     QString name;
     bool replace = false;

@@ -135,6 +135,6 @@ Response backUp(Target *target, NamedRequest request);
 Response backups(Target *target, NamedRequest request);
 Response removeApplication(Target *target, RemoveRequest request);
 Response deleted(Target *target, NamespaceRequest request);
-Response undelete(Target *target, ReplaceRequest request);
+Response undelete(Target *target, UndeleteRequest request);
 
 } // namespace qd::applications

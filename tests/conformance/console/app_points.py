@@ -109,6 +109,29 @@ class Data(PointsCase):
         self.assertEqual(set(self.starts("keys")), {"first"})
 
     @proves()
+    def test_undelete_waits_and_replaces_twice(self) -> None:
+        def log() -> list[str]:
+            return self.cluster.ctl("app", "exec", "twice", "-s", "db", "--", "cat", "/data/log").stdout.split()
+        probe = {"test": ["CMD", "sleep", "3"], "interval": "1s"}
+        self.deploy("twice", healthcheck=probe)
+        self.app("remove", "twice", "--data", "volumes")
+        self.app("undelete", "twice")
+        self.assertEqual(self.api.get("Deployment", "web", "twice")["status"].get("readyReplicas"), 1)
+
+        for starts, key in enumerate(("second", "third"), 3):
+            self.app("remove", "twice", "--data", "volumes")
+            self.deploy("twice", key=key)
+            self.refused("Pass --replace", "undelete", "twice")
+            self.assertNotIn("other values", self.said(self.app("undelete", "twice", "--replace")))
+            self.assertEqual(self.api.get("Deployment", "web", "twice")["status"].get("readyReplicas"), 1)
+            self.assertEqual(log(), ["first"] * starts)
+
+        self.project("broken", healthcheck={"test": ["CMD", "false"], "interval": "1s"})
+        self.compose("broken", "up", "--wait-timeout", "2", status=1)
+        self.app("remove", "broken", "--data", "volumes")
+        self.refused("is restored, but does not run.*web", "undelete", "broken", "--timeout", 5)
+
+    @proves()
     def test_an_inconsistent_backup_fails_and_is_restored_only_by_name(self) -> None:
         self.deploy("torn")
         self.deploy("calm")

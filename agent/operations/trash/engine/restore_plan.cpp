@@ -3,6 +3,7 @@
 
 #include "agent/kube/kinds/volume_place.h"
 #include "agent/operations/saved_objects/engine/manifests.h"
+#include "agent/operations/volumes/engine/target_choice.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
 
@@ -96,7 +97,10 @@ planClaim(const State &state, const Contents &contents, const Deleted &claim, Re
             return invalid(
                 "A CSI driver is deleting the data of " + name +
                 ". To try to keep it, set the reclaim policy of " + claim.volume + " to Retain");
-        if (!awaitsNode(state, *volume) && !volume->deleting)
+        const bool canPrune = volumeToPrune(state, claim) != nullptr;
+        if (canPrune && !restore.replace)
+            return invalid("A new claim " + name + " exists. Pass --replace to give it the old data");
+        if (!canPrune && !awaitsNode(state, *volume) && !volume->deleting)
             return live ? invalid(adviceOnNewClaim(state, *live, *volume)) : Result<void>();
         if (node.isEmpty() || state.find({Kind::Node, {}, node}))
             return fail(
@@ -197,6 +201,20 @@ bool awaitsNode(const State &state, const Object &volume)
     };
     return kinds::isReclaimable(*makeObject(kinds::kVolume, released, 0)) &&
            std::ranges::none_of(kinds::VolumePlace::of(volume.json).old, isKept);
+}
+
+ObjectPtr volumeToPrune(const State &state, const Deleted &claim)
+{
+    const ObjectPtr live = state.find(claim.key);
+    const ObjectPtr volume = state.find({kinds::kVolume, {}, claim.volume});
+    if (!live || live->uid == claim.uid || !volume || !kinds::isReclaimable(*volume) ||
+        stringAt(volume->json, "spec.claimRef.uid") != claim.uid || awaitsNode(state, *volume))
+        return nullptr;
+    const auto isReachable = [&state](const kinds::OldCopy &old) {
+        return volumes::reachableNode(state, old.copy.node) != nullptr;
+    };
+    return std::ranges::all_of(kinds::VolumePlace::of(volume->json).old, isReachable) ? volume
+                                                                                      : nullptr;
 }
 
 QList<Deleted>

@@ -10,6 +10,10 @@ namespace qd::trash {
 /// so do outdated copies on nodes of the cluster.
 bool awaitsNode(const kube::State &state, const kube::Object &volume);
 
+/// The volume of a deleted claim, if only its fenced copies keep it out of the trash, from where it
+/// could replace the data of a new claim. Null otherwise, and while a node with a copy is down.
+kube::ObjectPtr volumeToPrune(const kube::State &state, const Deleted &claim);
+
 /// The requested objects, with the deleted ones that they need or own.
 QList<Deleted>
 objectsToRestore(const kube::State &state, const Contents &contents, const Restore &restore);

@@ -455,7 +455,7 @@ struct AppCommands {
             appApplet(
                 "undelete shop", "Bring an application back from the trash.",
                 {{"APP", "its name, or its ID in the trash"}},
-                {{"replace", {}, "if it is deployed again, replace its data and Secrets"}, yes})};
+                {{"replace", {}, "if it is deployed again, replace its data and Secrets"}, yes, noWait, timeout})};
     }
 };
 
