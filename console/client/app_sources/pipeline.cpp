@@ -5,6 +5,7 @@
 #include "console/client/app_orders/project_origin.h"
 #include "console/client/app_orders/sources.h"
 #include "console/client/app_sources/kept_record.h"
+#include "console/client/app_sources/password_check.h"
 #include "console/client/app_sources/relocation.h"
 #include "console/client/app_transfers/selection.h"
 #include "console/client/app_transfers/unfinished_adoption.h"
@@ -318,6 +319,7 @@ Task<Proposal> propose(Client client, Draft draft)
     if (plan->baseRevision != draft.last.number)
         co_return fail(code::conflict, app.name + " was deployed meanwhile; try again");
     QD_CO_TRY(checkRoutesRemain(draft, plan->changes));
+    QD_CO_TRY(co_await checkPasswords(client, *plan, *former));
     deploy::planStoppedJobs(*plan, bool(draft.adjust));
     if (!draft.kept.isEmpty() &&
         draft.services.isEmpty()) // the revision, which comes first, takes over

@@ -239,6 +239,21 @@ bool looksLikeDatabase(const QJsonObject &workload)
             !serverNamed(stringAt(container, "image")).version.engine.isEmpty());
 }
 
+std::optional<Server> presumedServerOf(const QJsonObject &workload, const QList<QJsonObject> &sources)
+{
+    if (!looksLikeDatabase(workload))
+        return std::nullopt;
+    const QJsonObject container = applications::mainContainerOf(workload);
+    const auto isPostgresData = [](const QJsonObject &mount) {
+        return isPathWithin(stringAt(mount, "mountPath"), kPostgresHome);
+    };
+    if (serverNamed(stringAt(container, "image")).version.engine != kPostgres &&
+        std::ranges::none_of(kube::objectsAt(container, "volumeMounts"), isPostgresData))
+        return serverOf(workload, sources, {{{"MYSQL_VERSION", "8.0"}}, {}, {"mysqld"}, {"/var/lib/mysql"}});
+    const kube::StringMap variables{{"PG_MAJOR", "17"}, {"PGDATA", kPostgresHome + "/data"}};
+    return serverOf(workload, sources, {variables, {}, {"postgres"}, {kPostgresHome}});
+}
+
 bool mayChangeMajor(const deploy::Change &change)
 {
     const auto versionOf = [](const QJsonObject &workload) {

@@ -14,6 +14,7 @@
 #include "shared/protocol/deployment/claims.h"
 #include "shared/protocol/planning/command.h"
 #include "shared/protocol/planning/history.h"
+#include "shared/protocol/planning/passwords.h"
 #include "shared/protocol/planning/planner.h"
 
 namespace qd::deploy {
@@ -103,6 +104,32 @@ Result<void> checkOpensData(const Version &writer, const Version &today, const Q
     return {};
 }
 
+/// The cluster cannot log in to a database. So one that keeps its data must keep its passwords.
+Task<> checkStayingPasswords(Target *cluster, Plan plan, Objects today, QStringList restoredClaims)
+{
+    QD_CO_TRY_ASSIGN(changes, co_await changedLogins(cluster, plan, today));
+    for (const LoginChange &each : *changes) {
+        if (each.replacesPassword && !restoredClaims.contains(each.claim))
+            co_return fail(
+                code::conflict,
+                each.text() + ". Deploy that version with today's password, or go back together "
+                              "with the data, with qdctl app revert --what both");
+    }
+    co_return {};
+}
+
+/// Variables return with the data, but files with passwords return only with their version.
+Result<void> checkReturningPasswords(const Version &writer, const Version &next, const QStringList &claims)
+{
+    for (const LoginChange &each : changedLogins(writer.objects, next.objects)) {
+        if (each.replacesPassword && claims.contains(each.claim))
+            return fail(
+                code::conflict,
+                each.text() + ". Go back to its version too, with qdctl app revert --what both");
+    }
+    return {};
+}
+
 /// The data brings the restrictions of its hosts, also of those that are not served now.
 QList<Step>
 stepsToAmend(const Revision &last, const Version &today, const definition::Definition &next)
@@ -154,6 +181,7 @@ Task<Order> planPoint(Target *cluster, Order order, Command command, QList<QJson
     auto next = point.takesVersion ? toVersion(*earlier, today)
                                    : toData(*earlier, today, point.data.claims);
     QD_CO_TRY(next);
+    QD_CO_TRY(checkReturningPasswords(*earlier, *next, point.data.claims));
     if (!point.takesVersion && next->objects == today.objects) {
         order.plan.warnings += next->notes;
         order.script += stepsToAmend(present->history.first(), today, next->definition);
@@ -171,6 +199,8 @@ Task<Order> planPoint(Target *cluster, Order order, Command command, QList<QJson
     if (point.takesVersion && !restoresAll)
         next->notes += secretWarnings(today, *next, point.data.claims);
     QD_CO_TRY_ASSIGN(plan, co_await planObjects(cluster, app, *next, *present, point.takesVersion));
+    if (!restoresAll)
+        QD_CO_TRY(co_await checkStayingPasswords(cluster, *plan, today.objects, point.data.claims));
 
     // Rolling back after the switch would run today's version and secrets on the point's data.
     const Options options{

@@ -24,7 +24,7 @@ ENTRY = """#!/bin/sh -e
 mkdir -p "$PGDATA"
 chown -R postgres "$PGDATA"
 if [ ! -e "$PGDATA/PG_VERSION" ]; then
-    echo "$POSTGRES_PASSWORD" >/tmp/password
+    echo "${POSTGRES_PASSWORD:-$(cat "$POSTGRES_PASSWORD_FILE")}" >/tmp/password
     gosu postgres initdb --no-sync -E UTF8 -U "$POSTGRES_USER" --pwfile /tmp/password
     echo 'host all all all scram-sha-256' >>"$PGDATA/pg_hba.conf"
     echo "listen_addresses = '*'" >>"$PGDATA/postgresql.conf"
@@ -421,6 +421,66 @@ class Interruptions(DatabaseCase):
         self.await_writes()
         acknowledged = self.acknowledged()
         self.assertEqual((self.major("busy"), acknowledged - self.ids("busy")), (18, set()))
+
+
+class Passwords(DatabaseCase):
+    def set_password(self, name: str, password: str, **variables: str) -> None:
+        self.project(name, 15, environment={"POSTGRES_USER": "shop", "POSTGRES_PASSWORD": password, **variables})
+
+    def assert_variable_logs_in(self, name: str, password: str) -> None:
+        self.await_health(name, "healthy")
+        login = 'PGPASSWORD=$POSTGRES_PASSWORD psql -qAth db -U shop -c "SELECT 1"; echo "$POSTGRES_PASSWORD"'
+        self.assertEqual(self.app_sh(name, login), f"1\n{password}")
+
+    @proves()
+    def test_a_password_changes_only_together_with_the_database(self) -> None:
+        self.create("keys")
+        backup = self.app("backup", "keys")["id"]
+        before = self.pods("keys")
+        self.set_password("keys", "it's new")
+        self.assertRegex(self.compose("keys", "up", status=1),
+                         r"db would not accept this POSTGRES_PASSWORD.*\\password.*authentication failed")
+        self.refused("would not accept", "env", "keys", "-s", "db", "POSTGRES_PASSWORD=other")
+        self.refused("for the user other", "env", "keys", "-s", "db", "POSTGRES_USER=other")
+        self.compose("keys", "up", "web")  # it records the new value without applying it
+        self.assertIn("would not accept", self.compose("keys", "up", status=1))
+        self.assertEqual(self.pods("keys"), before)
+
+        self.sql("keys", "ALTER ROLE shop PASSWORD 'it''s new'")
+        self.compose("keys", "up")
+        self.assert_variable_logs_in("keys", "it's new")
+        self.refused("would not accept.*--what both", "rollback", "keys", 1)
+        self.app("restore", "keys", backup)
+        self.assert_variable_logs_in("keys", "sesame")
+
+    @proves()
+    def test_kept_data_keeps_its_password(self) -> None:
+        self.create("kept")
+        self.compose("kept", "down")
+        self.set_password("kept", "new")
+        self.assertIn("it does not run", self.compose("kept", "up", status=1))
+        self.set_password("kept", "new", QUARTERDECK_CHECK_PASSWORDS="false")
+        self.compose("kept", "up", "--dry-run")
+        self.compose("kept", "down", "-v")
+        self.set_password("kept", "new")
+        self.compose("kept", "up")
+        self.assert_variable_logs_in("kept", "new")
+
+    @proves()
+    def test_a_password_in_a_file_is_checked_too(self) -> None:
+        self.project("file", 15, secrets=["word"],
+                     environment={"POSTGRES_USER": "shop", "POSTGRES_PASSWORD_FILE": "/run/secrets/word"})
+        self.file("file/compose.override.yaml", "secrets: {word: {file: ./word}}")
+        self.file("file/word", "first\n")
+        self.compose("file", "up")
+        backup = self.app("backup", "file")["id"]
+        self.file("file/word", "second\n")
+        self.assertIn("would not accept this POSTGRES_PASSWORD_FILE", self.compose("file", "up", status=1))
+        self.sql("file", "ALTER ROLE shop PASSWORD 'second'")
+        self.compose("file", "up")
+        self.refused("would not accept.*--what both", "restore", "file", backup)
+        self.app("revert", "file", backup, "--what", "both")
+        self.assertEqual(self.sql("file", '\\connect "host=db user=shop password=first"\nSELECT 1'), "1")
 
 
 class Dumps(DatabaseCase):
