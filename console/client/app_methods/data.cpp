@@ -230,7 +230,8 @@ Response undelete(Target *target, UndeleteRequest request)
     QD_CO_TRY_ASSIGN(restored, co_await target->call(api::kAppUndelete, wish, Target::kTransferMs));
     target->warnings += restored->notes;
     if (const auto healthy = co_await awaitRestored(target, entry.name); !healthy) {
-        const QStringList facts = target->warnings + QStringList(entry.name + " is restored, but does not run");
+        const QStringList facts =
+            target->warnings + QStringList(entry.name + " is restored, but does not run");
         co_return fail(healthy.error().during(facts.join(". ")));
     }
     co_return messageOf(QObject::tr("Restored %1").arg(restored->name));

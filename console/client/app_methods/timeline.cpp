@@ -107,8 +107,9 @@ TimelinePoint backupPoint(const TimelineFacts &facts, const Backup &backup)
     const bool isDamaged = backup.state == u"damaged";
     const bool isDoubtful = !isDefaultForRestore(backup) || backup.state == u"incomplete";
     const QString title = isDamaged ? QObject::tr("Damaged backup")
-                          : backup.inconsistentVolumes.isEmpty() ? QObject::tr("Backup")
-                                                                 : QObject::tr("Inconsistent backup");
+                          : backup.inconsistentVolumes.isEmpty()
+                              ? QObject::tr("Backup")
+                              : QObject::tr("Inconsistent backup");
     return writtenBy(
         revisionAt(facts, ms),
         {backup.id, "backup", ms, title,

@@ -50,7 +50,8 @@ QString adviceToChange(const deploy::Application &app, const LoginChange &change
                          applications::serviceNameOf(change.workload) + " -it -- ";
     if (change.isPostgres && change.replacesPassword)
         return exec + "psql -d postgres -U " + change.login.user + " -c '\\password'";
-    return (change.replacesPassword ? "ALTER USER, in " : "CREATE USER or ALTER USER, in ") + exec + "sh";
+    return (change.replacesPassword ? "ALTER USER, in " : "CREATE USER or ALTER USER, in ") + exec +
+           "sh";
 }
 
 } // namespace
@@ -72,9 +73,11 @@ Task<> checkPasswords(kubeclient::Client client, deploy::Plan plan, QList<QJsonO
         if (!accepted)
             co_return fail(
                 code::conflict,
-                change.text() + ". Keep the old value, or first set the new one in the database, with " +
-                    adviceToChange(plan.application, change) + ". The login failed: " +
-                    accepted.error().text() + ". To skip this check, give the service the variable " +
+                change.text() +
+                    ". Keep the old value, or first set the new one in the database, with " +
+                    adviceToChange(plan.application, change) +
+                    ". The login failed: " + accepted.error().text() +
+                    ". To skip this check, give the service the variable " +
                     deploy::kPasswordCheckVariable + "=false");
     }
     co_return {};

@@ -100,7 +100,8 @@ struct Upload {
     bool isWritable = false;
 };
 
-/// A local file or directory whose changes concern its service, and which the conversion has not read.
+/// A local file or directory whose changes concern its service, and which the conversion has not
+/// read.
 struct WatchedSource {
     QString service; ///< the name of its objects
     QString source;

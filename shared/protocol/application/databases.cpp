@@ -239,7 +239,8 @@ bool looksLikeDatabase(const QJsonObject &workload)
             !serverNamed(stringAt(container, "image")).version.engine.isEmpty());
 }
 
-std::optional<Server> presumedServerOf(const QJsonObject &workload, const QList<QJsonObject> &sources)
+std::optional<Server>
+presumedServerOf(const QJsonObject &workload, const QList<QJsonObject> &sources)
 {
     if (!looksLikeDatabase(workload))
         return std::nullopt;
@@ -249,7 +250,8 @@ std::optional<Server> presumedServerOf(const QJsonObject &workload, const QList<
     };
     if (serverNamed(stringAt(container, "image")).version.engine != kPostgres &&
         std::ranges::none_of(kube::objectsAt(container, "volumeMounts"), isPostgresData))
-        return serverOf(workload, sources, {{{"MYSQL_VERSION", "8.0"}}, {}, {"mysqld"}, {"/var/lib/mysql"}});
+        return serverOf(
+            workload, sources, {{{"MYSQL_VERSION", "8.0"}}, {}, {"mysqld"}, {"/var/lib/mysql"}});
     const kube::StringMap variables{{"PG_MAJOR", "17"}, {"PGDATA", kPostgresHome + "/data"}};
     return serverOf(workload, sources, {variables, {}, {"postgres"}, {kPostgresHome}});
 }

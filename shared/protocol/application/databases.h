@@ -55,7 +55,8 @@ Server serverNamed(const QString &image);
 bool looksLikeDatabase(const QJsonObject &workload);
 /// Like serverOf(), for a plan: it presumes the official image that the workload looks like. The
 /// version's number means nothing.
-std::optional<Server> presumedServerOf(const QJsonObject &workload, const QList<QJsonObject> &sources);
+std::optional<Server>
+presumedServerOf(const QJsonObject &workload, const QList<QJsonObject> &sources);
 /// Whether it looks like a database that stores data, and its tags do not rule out another major
 /// version.
 bool mayChangeMajor(const deploy::Change &change);

@@ -119,7 +119,8 @@ Task<> checkStayingPasswords(Target *cluster, Plan plan, Objects today, QStringL
 }
 
 /// Variables return with the data, but files with passwords return only with their version.
-Result<void> checkReturningPasswords(const Version &writer, const Version &next, const QStringList &claims)
+Result<void>
+checkReturningPasswords(const Version &writer, const Version &next, const QStringList &claims)
 {
     for (const LoginChange &each : changedLogins(writer.objects, next.objects)) {
         if (each.replacesPassword && claims.contains(each.claim))

@@ -4,7 +4,7 @@
 #include "shared/formats/kube/compose_pod.h"
 #include "shared/protocol/application/databases.h"
 #include "shared/protocol/application/workloads.h"
-#include "shared/protocol/deployment/claims.h"
+#include "shared/protocol/planning/history.h"
 
 namespace qd::deploy {
 namespace {
@@ -101,7 +101,8 @@ QList<DatabaseService> databaseServicesIn(const Objects &objects)
             continue;
         const QJsonObject pod = podOf(workload);
         const bool isCompose = !kube::composepod::serviceOf(pod).isEmpty();
-        const QString ownClaim = isCompose ? kube::composepod::ownClaimPrefix(pod) + u'0' : QString();
+        const QString ownClaim =
+            isCompose ? kube::composepod::ownClaimPrefix(pod) + u'0' : QString();
         if (const auto data = databases::dataDirectoryOf(workload, *server, ownClaim)) {
             services += {workload, server->version.engine == databases::kPostgres, *data};
             readLogins(services.last(), objects);
@@ -156,7 +157,8 @@ Task<QList<LoginChange>> changedLogins(Target *cluster, Plan plan, Objects forme
     for (const LoginChange &each : all) {
         if (!each.claim.isEmpty()) {
             QD_CO_TRY_ASSIGN(
-                claim, co_await cluster->find(referenceTo(kClaimKind, plan.application.ns, each.claim)));
+                claim,
+                co_await cluster->find(referenceTo(kClaimKind, plan.application.ns, each.claim)));
             if (stringAt(*claim, "spec.volumeName").isEmpty())
                 continue;
         }

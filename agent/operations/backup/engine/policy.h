@@ -47,7 +47,8 @@ QStringList unusedSnapshots(
 /// Makes State::successMs that of a backup that is `listed`, without making the schedule due.
 void noteDeletion(State &state, const QList<Manifest> &listed);
 
-/// Fails with a backup's flaws, if it has any. Such a backup is kept, but is no success and no default.
+/// Fails with a backup's flaws, if it has any. Such a backup is kept, but is no success and no
+/// default.
 Result<void> requireConsistent(const QString &id, const QString &flaws);
 /// An empty ID means the newest backup, but only if that choice loses nothing and is unambiguous.
 Result<Manifest> chooseBackup(const Contents &contents, const QString &id);

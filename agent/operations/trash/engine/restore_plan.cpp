@@ -99,7 +99,8 @@ planClaim(const State &state, const Contents &contents, const Deleted &claim, Re
                 ". To try to keep it, set the reclaim policy of " + claim.volume + " to Retain");
         const bool canPrune = volumeToPrune(state, claim) != nullptr;
         if (canPrune && !restore.replace)
-            return invalid("A new claim " + name + " exists. Pass --replace to give it the old data");
+            return invalid(
+                "A new claim " + name + " exists. Pass --replace to give it the old data");
         if (!canPrune && !awaitsNode(state, *volume) && !volume->deleting)
             return live ? invalid(adviceOnNewClaim(state, *live, *volume)) : Result<void>();
         if (node.isEmpty() || state.find({Kind::Node, {}, node}))

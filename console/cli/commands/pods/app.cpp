@@ -455,7 +455,10 @@ struct AppCommands {
             appApplet(
                 "undelete shop", "Bring an application back from the trash.",
                 {{"APP", "its name, or its ID in the trash"}},
-                {{"replace", {}, "if it is deployed again, replace its data and Secrets"}, yes, noWait, timeout})};
+                {{"replace", {}, "if it is deployed again, replace its data and Secrets"},
+                 yes,
+                 noWait,
+                 timeout})};
     }
 };
 

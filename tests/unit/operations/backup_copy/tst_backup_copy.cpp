@@ -206,7 +206,8 @@ private Q_SLOTS:
     void aRowNamesItsInconsistentVolumes()
     {
         StoredRow row = StoredRow::of(
-            {.volumes = {{"1", "a/db"}, {"2", "b/photos", {.flaw = "changed"}}}, .flaws = "changed"});
+            {.volumes = {{"1", "a/db"}, {"2", "b/photos", {.flaw = "changed"}}},
+             .flaws = "changed"});
         QCOMPARE(row.toBackup().inconsistentVolumes, QStringList("b/photos"));
         row.flawedClaims.clear(); // as release 0.5 has stored it
         QCOMPARE(row.toBackup().inconsistentVolumes, row.claims);
