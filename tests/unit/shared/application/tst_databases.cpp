@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/base/string_utils.h"
 #include "shared/protocol/application/databases.h"
+#include "shared/protocol/planning/passwords.h"
 
+#include <QJsonDocument>
 #include <QRandomGenerator>
 #include <QTest>
 
@@ -95,6 +97,37 @@ private Q_SLOTS:
             serverOf(workloadWith(R"("args": ["-c", "fsync=on", "-D", "/pg/"])"), {}, kPostgres18);
         QCOMPARE(server.value().directory, "/pg");
         QCOMPARE(server.value().settings, QStringList("--fsync=on"));
+    }
+
+    void findsOnlyTheLoginsThatExistingDataLacks()
+    {
+        const auto service = [](const QString &variables, const QByteArray &other = {}) {
+            QJsonArray env;
+            for (const QString &each : variables.split(u' '))
+                env += QJsonObject{
+                    {"name", each.section(u'=', 0, 0)}, {"value", each.section(u'=', 1)}};
+            return workloadWith(
+                R"("image": "mariadb:11", "env": )" + QJsonDocument(env).toJson() +
+                R"(, "volumeMounts": [{"name": "v", "mountPath": "/var/lib/mysql", "subPath": "db"}])" +
+                other);
+        };
+        const QJsonObject before = service("MYSQL_ROOT_PASSWORD=a MYSQL_USER=app MYSQL_PASSWORD=b");
+        const auto changesTo = [&before](const QJsonObject &next) {
+            QStringList found;
+            for (const deploy::LoginChange &each : deploy::changedLogins({before}, {next}))
+                found += each.login.user + (each.replacesPassword ? ":replaced" : ":new");
+            return found.join(u' ');
+        };
+        QCOMPARE(
+            changesTo(service("MARIADB_ROOT_PASSWORD=a MARIADB_USER=app MYSQL_PASSWORD=b")), "");
+        QCOMPARE(changesTo(service("POSTGRES_PASSWORD=c")), "");
+        QCOMPARE(changesTo(service("MYSQL_USER=other MYSQL_PASSWORD=b")), "other:new");
+        QCOMPARE(
+            changesTo(service("MYSQL_ROOT_PASSWORD=c MYSQL_USER=app MARIADB_PASSWORD=d")),
+            "root:replaced app:replaced");
+        for (const char *other :
+             {R"(, "args": ["mariadb-dump"])", R"(, "args": ["--datadir=/var/lib/mysql2"])"})
+            QCOMPARE(changesTo(service("MYSQL_ROOT_PASSWORD=c", other)), "");
     }
 
     void findsTheDataInItsVolume()
