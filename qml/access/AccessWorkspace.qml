@@ -284,11 +284,12 @@ Workspace {
         readonly property bool includesOwn: confirm.keys.some(key => workspace.entries.isOwn(key))
 
         title: confirm.includesOwn ? qsTr("Revoke your own access?") : qsTr("Revoke access?")
-        text: confirm.includesOwn
-              ? qsTr("This console loses its connection to the cluster at once. To regain access, "
-                     + "you must pair again with a new token.")
-              : qsTr("Every node closes the console's connections and refuses new ones. To regain "
-                     + "access, it must pair again with a new token.")
+        text: (confirm.includesOwn
+               ? qsTr("This console loses its connection to the cluster at once. To regain access, "
+                      + "you must pair again with a new token.")
+               : qsTr("Every node closes the console's connections and refuses new ones. To regain "
+                      + "access, it must pair again with a new token."))
+              + " " + qsTr("Its tokens, invitations and namespace users end with it.")
         actText: qsTr("Revoke")
         nameOf: key => workspace.entries.labelOf(key)
         onConfirmedMany: keys => keys.forEach(key => access.revoke(key, confirm.nameOf(key)))

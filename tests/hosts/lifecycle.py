@@ -140,7 +140,8 @@ class Commands(Lifecycle):
     def test_6_a_reset_deletes_the_data_but_no_pinned_volume(self) -> None:
         self.assertIn("node-2 still has the CA's key", self.desk.run("qdctl cluster health --json || true"))
         self.desk.run(guide("qdctl node reset") + " root@10.0.0.12")
-        self.assertNotIn("ca.exposed", self.desk.run("qdctl cluster health --json || true"))
+        eventually(lambda: self.assertNotIn("ca.exposed", self.desk.run("qdctl cluster health --json || true")), 30,
+                   "health follows")
         self.assertEqual(list(self.hosts[2].root.glob("root/.config/quarterdeck/*/*")), [])
         self.assertEqual([each["state"] for each in self.desk.items("access list") if each["name"] == "root@node-2"],
                          ["revoked"])

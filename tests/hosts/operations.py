@@ -89,6 +89,7 @@ class Operations(LedgerCase):
         cluster.first.write("/root/backup.password", password + "\n")
         cluster.follow([restore, setup.step("quarterdeckd join")])
         self.check_rows(120)
+        cluster.first.run("qdctl access rotate-ca")  # the lost voters have its key
         cluster.first.install("kubernetes-client")
         cluster.first.run("mkdir -p .kube && qdctl kubeconfig >.kube/config")
         cluster.await_healthy(60)

@@ -102,10 +102,15 @@ Task<api::Revocation> Service::revoke(api::RevokeRequest request)
     }
     QD_CO_TRY_ASSIGN(key, keyToRevoke(state, request, now()));
     KeyRecord record = state.keys.value(*key);
-    if (!request.dryRun && record.kind == kConsoleKind && !record.revoked) {
-        const Registry::Edit edit = [&record](KeyRecord &stored) -> Result<void> {
+    KeyRecord dismissed = record;
+    dismissed.revoked = true;
+    dismissed.dismissed = record.dismissed.value_or(now());
+    QD_CO_TRY_ASSIGN(grants, co_await m_workers->readGrants());
+    if (!request.dryRun && record.kind == kConsoleKind && !record.dismissed) {
+        const Registry::Edit edit = [&](KeyRecord &stored) -> Result<void> {
             stored = stored.kind.isEmpty() ? record : stored;
             stored.revoked = true;
+            stored.dismissed = dismissed.dismissed;
             return {};
         };
         if (const auto written = co_await m_registry.update(*key, edit); !written)
@@ -116,6 +121,10 @@ Task<api::Revocation> Service::revoke(api::RevokeRequest request)
     api::Revocation reply;
     reply.entry = entryOf(state, *key, record, now());
     reply.unenforcedOn = unrecordedMembers(state);
+    for (const Grant &grant : *grants) {
+        if (endsWith(grant, *key, dismissed))
+            reply.alsoEnds += grant.title;
+    }
     co_return reply;
 }
 

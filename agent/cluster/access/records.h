@@ -34,8 +34,9 @@ struct KeyRecord {
     // Consoles.
     bool revoked = false;
     bool verified = false; ///< its certificate cannot have been forged with a removed node's disk
-    QStringList certificates;     ///< digests of the latest ones, oldest first
-    std::optional<qint64> paired; ///< when; absent if an agent without `rootKeys` paired it
+    QStringList certificates;        ///< digests of the latest ones, oldest first
+    std::optional<qint64> paired;    ///< when; absent if an agent without `rootKeys` paired it
+    std::optional<qint64> dismissed; ///< when an admin revoked this very console
 
     // Nodes.
     QString raftId;   ///< in hex
@@ -51,7 +52,7 @@ struct KeyRecord {
     QD_FIELDS(
         version, kind, name, role, ca, expiry, lastSeen, revoked, verified, certificates, raftId,
         stagedCa, servesWorkers, decryptsSecrets, limitsSessions, paired, machineId, rootKeys,
-        wiped, release)
+        wiped, release, dismissed)
     bool operator==(const KeyRecord &) const = default;
 };
 

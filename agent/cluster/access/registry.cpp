@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/cluster/access/registry.h"
 
+#include "agent/cluster/access/grants.h"
 #include "agent/store/client/operations.h"
 #include "shared/base/log.h"
 
@@ -11,7 +12,7 @@ namespace {
 
 const QString kRootKey = QStringLiteral("/_qd/access");
 const QString kCaKey = QStringLiteral("/_qd/access/ca");
-const QString kKeyPrefix = QStringLiteral("/_qd/access/keys/");
+const QString kKeyPrefix = kKeyRecords + u'/';
 constexpr int kMaxWriteAttempts = 8;
 constexpr std::chrono::milliseconds kMirrorPoll{5};
 constexpr int kMaxMirrorPolls = 400;

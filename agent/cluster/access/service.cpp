@@ -74,7 +74,10 @@ Result<void> Service::start(control::ControlService &control)
              recordPairing(certificatePem).spawn(&m_calls, done);
          },
          [this](const auto &call) {
-             m_workers->createToken(call.request()).spawn(m_workers.get(), call);
+             m_workers->createToken(call.request(), call.caller()).spawn(m_workers.get(), call);
+         },
+         [this](const store::Node &token) {
+             return hasEnded(m_registry.state(), grantOf(token.key, token.value));
          }});
     addMethods(control.methods());
     m_registry.refreshRoster();

@@ -123,7 +123,9 @@ WorkerAccess::WorkerAccess(
     rpc::serve(methods, api::kTokenRevoke, [this](const auto &call) {
         revokeToken(call->id).spawn(this, call);
     });
-    rpc::serveTask(methods, api::kAccessInvite, this, &WorkerAccess::invite, this);
+    rpc::serve(methods, api::kAccessInvite, [this](const auto &call) {
+        invite(call.request(), call.caller()).spawn(this, call);
+    });
     rpc::serveTask(methods, api::kAccessTokens, this, &WorkerAccess::listAllTokens, this);
     const auto noteCa = [this] { m_caId = security::keyId(m_ca.credentials().authority); };
     noteCa();
@@ -132,7 +134,7 @@ WorkerAccess::WorkerAccess(
     connect(&m_followTimer, &QTimer::timeout, this, &WorkerAccess::answerFollowers);
 }
 
-Task<api::IssuedToken> WorkerAccess::createToken(api::TokenRequest request)
+Task<api::IssuedToken> WorkerAccess::createToken(api::TokenRequest request, rpc::Caller caller)
 {
     const qint64 ttl = request.ttl.value_or(kDefaultWorkerTokenSeconds);
     const QString name = request.name.value_or(QString());
@@ -145,10 +147,10 @@ Task<api::IssuedToken> WorkerAccess::createToken(api::TokenRequest request)
             code::limit, QStringLiteral("There are %1 reusable tokens. Revoke one first.")
                              .arg(kMaxWorkerTokens));
     const QJsonObject record{{"name", name}};
-    co_return co_await storeToken(control::kWorkerTokens, record, ttl);
+    co_return co_await storeToken(control::kWorkerTokens, control::issuedBy(caller, record), ttl);
 }
 
-Task<api::IssuedToken> WorkerAccess::invite(api::InviteRequest request)
+Task<api::IssuedToken> WorkerAccess::invite(api::InviteRequest request, rpc::Caller caller)
 {
     static const QRegularExpression name(R"(\A[\p{L}\p{N}][\p{L}\p{M}\p{N} .@_+'-]*\z)");
     QD_CO_TRY(require(
@@ -161,7 +163,7 @@ Task<api::IssuedToken> WorkerAccess::invite(api::InviteRequest request)
     const QJsonObject record{
         {"kind", control::kInvitationKind}, {"name", request.name}, {"role", request.role}};
     const qint64 ttl = request.ttl > 0 ? request.ttl : kDefaultInvitationSeconds;
-    co_return co_await storeToken(control::kTokens, record, ttl);
+    co_return co_await storeToken(control::kTokens, control::issuedBy(caller, record), ttl);
 }
 
 Task<api::IssuedToken> WorkerAccess::storeToken(QString directory, QJsonObject record, qint64 ttl)
@@ -181,10 +183,24 @@ Task<api::IssuedToken> WorkerAccess::storeToken(QString directory, QJsonObject r
     co_return issued;
 }
 
+Task<QList<Grant>> WorkerAccess::readGrants()
+{
+    const QStringList directories{control::kWorkerTokens, control::kTokens, kAccounts};
+    QD_CO_TRY_ASSIGN(stored, co_await readBelow(directories));
+    QList<Grant> grants;
+    for (const store::Node &node : *stored)
+        grants += grantOf(node.key, node.value);
+    co_return grants;
+}
+
 Task<QList<store::Node>> WorkerAccess::readTokens()
 {
+    return readBelow({control::kWorkerTokens, control::kTokens});
+}
+
+Task<QList<store::Node>> WorkerAccess::readBelow(QStringList directories)
+{
     QList<store::Node> tokens;
-    const QStringList directories{control::kWorkerTokens, control::kTokens};
     for (const QString &directory : directories) {
         const auto stored = co_await store::quorumGet(m_store, directory);
         if (isKeyNotFound(stored))
@@ -249,7 +265,8 @@ WorkerAccess::join(api::WorkerJoinRequest request, QVersionNumber release)
     const auto stored = co_await store::quorumGet(m_store, key);
     if (!isOkOrKeyNotFound(stored))
         co_return fail(stored.error());
-    if (!stored || !tokenOf(stored->node, m_registry.state().currentCa).valid)
+    if (!stored || !tokenOf(stored->node, m_registry.state().currentCa).valid ||
+        hasEnded(m_registry.state(), grantOf(key, stored->node.value)))
         co_return fail(
             code::denied,
             QStringLiteral("Unknown worker token: it has expired, was revoked, or is of another "

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/cluster/access/grants.h"
 #include "agent/cluster/access/local_ca.h"
 #include "agent/cluster/control/worker_directory.h"
 #include "shared/net/rpc/serve.h"
@@ -27,7 +28,8 @@ public:
         Registry &registry, const LocalCa &ca, store::StoreClient &store,
         control::ControlService &control);
 
-    Task<api::IssuedToken> createToken(api::TokenRequest request);
+    Task<api::IssuedToken> createToken(api::TokenRequest request, rpc::Caller caller);
+    Task<QList<Grant>> readGrants();
     /// Issues a certificate and records the worker. The caller has authorized the request.
     Task<api::WorkerJoinReply> enroll(api::WorkerJoinRequest request, QVersionNumber release);
 
@@ -38,9 +40,10 @@ public:
 private:
     using FollowCall = rpc::CallOf<api::kWorkerFollow>;
 
-    Task<api::IssuedToken> invite(api::InviteRequest request);
+    Task<api::IssuedToken> invite(api::InviteRequest request, rpc::Caller caller);
     Task<api::IssuedToken> storeToken(QString directory, QJsonObject record, qint64 ttl);
     Task<QList<store::Node>> readTokens();
+    Task<QList<store::Node>> readBelow(QStringList directories);
     Task<api::Items<api::PendingToken>> listAllTokens();
     Task<api::Items<api::WorkerToken>> listTokens();
     Task<> revokeToken(QString id);

@@ -6,6 +6,7 @@
 #include "shared/base/json_text.h"
 #include "shared/base/log.h"
 #include "shared/base/release.h"
+#include "shared/net/security/access_id.h"
 #include "shared/net/security/join_token.h"
 #include "shared/net/security/trust.h"
 #include "shared/net/security/verify.h"
@@ -73,6 +74,16 @@ Result<void> requireJoinableRelease(const rpc::Caller &newcomer)
             .arg(thisRelease().toString()));
 }
 
+QJsonObject issuedBy(const rpc::Caller &caller, QJsonObject record)
+{
+    if (caller.identity.kind != Identity::Kind::Person)
+        return record;
+    const QString key = security::keyId(QSslCertificate(caller.certificatePem));
+    record.insert(u"issuer", security::accessId(key));
+    record.insert(u"issuerName", caller.identity.name);
+    return record;
+}
+
 Admission::Admission(
     security::Authority authority, About about, store::StoreClient &store, Membership &membership)
     : m_authority(std::move(authority))
@@ -105,7 +116,7 @@ void Admission::addMethods(rpc::Methods &methods)
             const int seconds = reusable ? kReusableTokenSeconds : kTokenSeconds;
             call.reply(api::IssuedToken{*token, QDateTime::currentDateTimeUtc().addSecs(seconds)});
         };
-        makeToken(call->kind, role, reply, reusable);
+        makeToken(call->kind, role, reply, reusable, call.caller());
     });
 }
 
@@ -119,7 +130,9 @@ Result<void> Admission::mayIssue() const
     return m_hooks.mayIssue ? m_hooks.mayIssue() : Result<void>();
 }
 
-void Admission::makeToken(const QString &kind, const QString &role, TokenAnswer done, bool reusable)
+void Admission::makeToken(
+    const QString &kind, const QString &role, TokenAnswer done, bool reusable,
+    const rpc::Caller &issuer)
 {
     const bool console = kind == kConsole;
     if ((!console && kind != kNode) || (console && !security::roleFromName(role))) {
@@ -139,7 +152,7 @@ void Admission::makeToken(const QString &kind, const QString &role, TokenAnswer 
         {QStringLiteral("ca"), security::keyId(root)},
         {QStringLiteral("role"), console ? role : QString()}};
     const auto request = store::createRequest(
-        tokenKey(token.secret), compactJson(record),
+        tokenKey(token.secret), compactJson(issuedBy(issuer, record)),
         reusable ? kReusableTokenSeconds : kTokenSeconds);
     m_store.write(request, [token, done = std::move(done)](const Result<store::Event> &event) {
         if (event)
@@ -181,6 +194,8 @@ void Admission::take(
                 done(fail(isKeyNotFound(found) ? unknownToken() : found.error()));
                 return;
             }
+            if (m_hooks.hasEnded && m_hooks.hasEnded(found->node))
+                return done(fail(unknownToken()));
             const QByteArray value = found->node.value;
             const QJsonObject json = QJsonDocument::fromJson(value).object();
             const bool isInvitation = json[u"kind"] == kInvitationKind && json[u"version"] == 1;

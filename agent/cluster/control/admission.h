@@ -33,14 +33,17 @@ public:
             record;
         /// Handles cluster.token for the kind "worker".
         std::function<void(const rpc::CallOf<api::kClusterToken> &)> makeWorkerToken = {};
+        /// Whether a token has ended with its issuer's access, though it is not deleted yet.
+        std::function<bool(const store::Node &)> hasEnded = {};
     };
     void setHooks(Hooks hooks) { m_hooks = std::move(hooks); }
     void setAuthority(security::Authority authority);
 
     using TokenAnswer = std::function<void(Result<QString>)>;
     /// For cluster.token and `quarterdeckd token`. `kind`: node or console; `role` of a console.
-    void
-    makeToken(const QString &kind, const QString &role, TokenAnswer done, bool reusable = false);
+    void makeToken(
+        const QString &kind, const QString &role, TokenAnswer done, bool reusable = false,
+        const rpc::Caller &issuer = {});
     /// Deletes a token of makeToken(). One that was used or has expired is no error.
     void revokeToken(const QString &text, std::function<void(Result<void>)> done);
 
@@ -66,6 +69,9 @@ private:
 /// Refuses a joining node whose release is too old. That includes 0.5: it cannot be told from
 /// earlier releases, and in a migrated cluster it would run containers unconfined.
 Result<void> requireJoinableRelease(const rpc::Caller &newcomer);
+
+/// A token's record with the console that issues it, so that it ends when that is revoked.
+QJsonObject issuedBy(const rpc::Caller &caller, QJsonObject record);
 
 /// The kind of a console's token that fixes the user's name.
 inline const QString kInvitationKind = QStringLiteral("invitation");

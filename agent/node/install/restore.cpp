@@ -347,6 +347,7 @@ Task<> restoreCluster(node::Config config, backup::RestoreOptions options)
     if (!contents)
         co_return fail(contents.error().during("cannot open " + options.target.target));
     QD_CO_TRY_ASSIGN(manifest, backup::chooseBackup(*contents, options.id));
+    options.revocations = contents->revocations.values(manifest->series);
     if (!manifest->missing.isEmpty())
         printRestoreWarning("this backup is incomplete: " + manifest->missing);
     if (!manifest->flaws.isEmpty())

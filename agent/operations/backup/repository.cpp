@@ -349,6 +349,16 @@ Task<> Repository::commit(Manifest manifest) const
     co_return {};
 }
 
+Task<> Repository::addRevocations(QStringList ids, QString series) const
+{
+    os::Command command{
+        {"backup", "--stdin", "--stdin-filename", "revoked"}, kListingMs, ids.join(u'\n').toUtf8()};
+    for (const QString &id : std::as_const(ids))
+        command.arguments << "--tag" << revocationTag(series, id);
+    QD_CO_TRY(co_await write(command));
+    co_return {};
+}
+
 Task<QStringList> Repository::snapshotTags(QString snapshot) const
 {
     auto reading = query({"cat", "snapshot", snapshot});

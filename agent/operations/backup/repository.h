@@ -42,6 +42,7 @@ public:
     };
     Task<api::VolumeSnapshot> save(Source source, QString series) const;
     Task<> commit(Manifest manifest) const;
+    Task<> addRevocations(QStringList ids, QString series) const;
     Task<QStringList> snapshotTags(QString snapshot) const;
     /// Reads and authenticates every byte of a snapshot.
     Task<> verify(QString snapshot) const;

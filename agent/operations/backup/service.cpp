@@ -14,6 +14,7 @@
 #include "agent/operations/backup/engine/volume_choice.h"
 #include "agent/operations/backup/file_reader.h"
 #include "agent/operations/backup/namespace_restore.h"
+#include "agent/operations/backup/revocations.h"
 #include "agent/operations/backup/volume_restore.h"
 #include "agent/operations/core/confined_caller.h"
 #include "shared/base/log.h"
@@ -87,6 +88,7 @@ private:
     Job m_job{m_context, m_catalog, m_steps, [](const QString &) {}};
     FileReader m_files{m_job};
     Drills m_drills{m_job};
+    Revocations m_revocations{m_job};
     int m_resumptions = 0;
     QMultiMap<QString, qint64> m_confinedStartsMs; ///< by namespace
     TaskHandle m_background;

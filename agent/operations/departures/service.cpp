@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/departures/service.h"
 
+#include "agent/cluster/access/grants.h"
 #include "agent/cluster/access/service.h"
+#include "agent/cluster/control/admission.h"
+#include "agent/kube/kinds/rbac.h"
 #include "agent/operations/departures/engine/plan.h"
 #include "shared/base/log.h"
+#include "shared/formats/kube/confined_users.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/departures.h"
 
@@ -23,9 +27,13 @@ public:
         connect(
             m_context.access, &access::Service::rulesChanged, &m_revoker,
             &operations::Controller::wake);
+        connect(&m_registry, &access::Registry::changed, &m_sweeper, &operations::Controller::wake);
     }
 
-    QList<HealthProblem> advice() const override { return exposures(cluster()); }
+    QList<HealthProblem> problems() const override
+    {
+        return m_context.runtime.isLeader() ? exposures(cluster()) : health::Problems();
+    }
 
 private:
     Cluster cluster() const
@@ -62,6 +70,33 @@ private:
         co_return {};
     }
 
+    /// Deletes the grants that have ended with their issuer's access.
+    void sweep(operations::Step &step)
+    {
+        for (const auto *records : {&m_tokens, &m_workerTokens, &m_accounts}) {
+            for (const auto &[name, value] : records->all().asKeyValueRange()) {
+                const access::Grant grant = access::grantOf(records->keyOf(name), value);
+                if (!access::hasEnded(m_registry.state(), grant))
+                    continue;
+                const bool isUser = grant.kind == access::Grant::Kind::NamespaceUser;
+                step.act(grant.id, isUser ? removeUser(name) : records->remove(name));
+            }
+        }
+    }
+
+    /// The account goes last, because it is what makes the step try again.
+    Task<> removeUser(QString name)
+    {
+        const kube::Context &cluster = m_context.kubernetes;
+        QD_CO_TRY(co_await cluster.cache.sync());
+        const auto bindings = cluster.state().all(kube::rbac::kRoleBinding);
+        for (const auto &entry : bindings) {
+            if (entry.second->labels.value(kube::confined::kUserLabel) == name)
+                QD_CO_TRY(co_await cluster.api.remove(entry.first, kube::DeleteOptions()));
+        }
+        co_return co_await m_accounts.remove(name);
+    }
+
     Task<> markWiped(api::NodeId node)
     {
         const access::Registry::Edit edit = [](access::KeyRecord &record) {
@@ -85,6 +120,14 @@ private:
          .delayMs = kRevocationDelayMs,
          .needsQuorum = false,
          .step = std::bind_front(&Service::decide, this)}};
+    operations::Records<QByteArray> m_tokens{m_context.agent.store, control::kTokens};
+    operations::Records<QByteArray> m_workerTokens{m_context.agent.store, control::kWorkerTokens};
+    operations::Records<QByteArray> m_accounts{m_context.agent.store, access::kAccounts};
+    operations::Controller m_sweeper{
+        m_context.runtime,
+        {.name = "grants of revoked consoles",
+         .records = {&m_tokens, &m_workerTokens, &m_accounts},
+         .step = std::bind_front(&Service::sweep, this)}};
 };
 
 } // namespace

@@ -362,8 +362,9 @@ Result<void> healthGate(const QList<HealthProblem> &before, const QList<HealthPr
 {
     for (const HealthProblem &problem : now) {
         const auto old = std::ranges::find(before, problem.id, &HealthProblem::id);
-        const bool isExpected =
-            problem.rule == u"node.oldAgent" || problem.rule == u"node.oldEngine";
+        // Release 0.5 gave an exposed CA only as advice.
+        const bool isExpected = problem.rule == u"node.oldAgent" ||
+                                problem.rule == u"node.oldEngine" || problem.rule == u"ca.exposed";
         if (!isExpected && (old == before.end() || old->severity < problem.severity))
             return fail(code::conflict, problem.summary + ": " + problem.cause);
     }

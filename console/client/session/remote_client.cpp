@@ -11,6 +11,7 @@
 #include "shared/base/release.h"
 #include "shared/net/security/access_id.h"
 #include "shared/net/security/trust.h"
+#include "shared/net/security/verify.h"
 #include "shared/protocol/api/methods/cluster.h"
 
 #include <QDeadlineTimer>
@@ -156,6 +157,9 @@ void RemoteClient::connected(const QString &address, const rpc::Dialled &dialled
     m_welcome.insert(
         QStringLiteral("certificate"),
         security::accessId(security::keyId(m_setup.credentials.certificate)));
+    m_welcome.insert(
+        QStringLiteral("certificateName"),
+        security::claimedIdentity(m_setup.credentials.certificate).name);
     m_connection->setIncoming([this](const QCborMap &frame) {
         routeFrame(frame);
         return true;

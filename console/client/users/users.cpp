@@ -117,8 +117,14 @@ Task<Invitation> inviteConfined(session::Client &client, Request request, QStrin
         QD_CO_TRY(co_await prepareNamespace(server, ns, request.role, true));
     QD_CO_TRY(co_await prepareNamespace(server, kHome, "viewer", false));
     const QDateTime expires = QDateTime::currentDateTimeUtc().addSecs(request.ttl);
-    const Object account =
+    Object account =
         accountOf(request.name, request.role, request.namespaces, expires, ca->fingerprint);
+    const auto note = [&](const QString &annotation, QLatin1String field) {
+        kube::setEntry(
+            account, "metadata.annotations", annotation, client.welcome().value(field).toString());
+    };
+    note(api::kInviterAnnotation, QLatin1String("certificate"));
+    note(api::kInviterNameAnnotation, QLatin1String("certificateName"));
     const auto created = co_await post(server, kAccounts.path(kHome), account);
     if (!created && kube::hasReason(created.error(), "AlreadyExists"))
         co_return fail(code::conflict, request.name + " exists already. Revoke that user first.");

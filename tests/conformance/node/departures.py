@@ -90,9 +90,9 @@ class Departures(Case):
         entries = json.loads(self.ctl("access", "list", "--json"))["items"]
         return sorted(entry["state"] for entry in entries if entry["name"].startswith("root@"))
 
-    def advice(self) -> list[str]:
+    def exposures(self) -> list[str]:
         report = json.loads(qdctl(self.admin, "cluster", "health", "--json").stdout)
-        return [each["summary"] for each in report["advice"] if each["rule"] == "ca.exposed"]
+        return [each["summary"] for each in report["problems"] if each["rule"] == "ca.exposed"]
 
     def call(self, method: str, **request: str) -> None:
         certificate = self.admin / "certificate"
@@ -104,12 +104,13 @@ class Departures(Case):
     def test_a_dead_voter_loses_its_root_and_is_paired_again_when_it_returns(self) -> None:
         self.agent(BareAgent, 2).join(self.first).start().await_health()
         self.install(3).kill()
-        self.assertEqual((self.roots(), self.advice()), (["valid"], []))
+        self.assertEqual((self.roots(), self.exposures()), (["valid"], []))
         self.ctl("node", "remove", "node-3")
         wait_for(lambda: self.roots() == ["revoked"], 30, "root's certificate is revoked")
-        self.assertEqual(self.advice(), ["The removed voter node-3 still has the CA's key"])
+        wait_for(lambda: self.exposures() == ["The removed voter node-3 still has the CA's key"], 30, "the problem")
+        self.assertNotEqual(qdctl(self.admin, "cluster", "health", "--strict").returncode, 0)
         self.ctl("access", "rotate-ca")
-        self.assertEqual(self.advice(), [])
+        wait_for(lambda: not self.exposures(), 30, "the problem ends")
 
         shell(f"rm -rf {STATE}")  # as the reset of an earlier release, which leaves root's profile
         self.install(4)
@@ -132,9 +133,9 @@ class Departures(Case):
         self.assertEqual([*ROOT_CONFIG.glob("*/*"), *STATE.glob("pki/ca.key")], [other])
         self.assertEqual(agent.command("run").returncode, 4)
         wait_for(lambda: self.roots() == ["revoked"], 30, "root's certificate is revoked")
-        self.assertEqual(len(self.advice()), 1)
+        wait_for(lambda: len(self.exposures()) == 1, 30, "the problem")
         self.call("access.wiped", nodeId=agent.machine())
-        self.assertEqual(self.advice(), [])
+        wait_for(lambda: not self.exposures(), 30, "the problem ends")
 
     @proves()
     def test_a_forced_reset_of_a_member_deletes_roots_key(self) -> None:

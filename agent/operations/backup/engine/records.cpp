@@ -111,6 +111,11 @@ QString seriesTag(const QString &series)
     return "series:" + series;
 }
 
+QString revocationTag(const QString &series, const QString &id)
+{
+    return "revoked:" + series + u':' + id;
+}
+
 QStringList tagsOf(const Manifest &manifest)
 {
     QStringList tags{encodeTag("manifest:", StoredRow::of(manifest).manifest)};
@@ -140,6 +145,10 @@ Result<Contents> parseContents(const QByteArray &json)
             return found == tags.end() ? QString() : *found;
         };
         contents.seriesOf.insert(id, tagWith("series:").section(u':', 1));
+        for (const QString &tag : tags) {
+            if (tag.startsWith(u"revoked:"))
+                contents.revocations.insert(tag.section(u':', 1, 1), tag.section(u':', 2));
+        }
         const QString head = tagWith("manifest:");
         if (head.isEmpty())
             continue;

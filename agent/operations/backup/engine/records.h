@@ -67,6 +67,8 @@ struct Contents {
     QList<Manifest> backups;         ///< in the order in which they were taken
     QMap<QString, QString> seriesOf; ///< by snapshot ID
     QString unreadable;              ///< why a snapshot is omitted, if any is
+    /// By series: the keys of revoked consoles' records, and the IDs of ended grants.
+    QMultiMap<QString, QString> revocations = {};
 };
 
 struct Retention {
@@ -154,6 +156,8 @@ QDateTime dateOf(qint64 ms);
 bool isFileName(const QString &text);
 bool isValid(const api::VolumeSnapshot &data);
 QString seriesTag(const QString &series);
+/// For Contents::revocations. Its snapshot has no series tag, so it never expires.
+QString revocationTag(const QString &series, const QString &id);
 /// The manifest as restic's tags, so that one listing reads all manifests.
 QStringList tagsOf(const Manifest &manifest);
 /// Above the order of every listed backup. It is also at least the time, so that it can be compared

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/backup/engine/saved_store.h"
 
+#include "agent/cluster/access/grants.h"
 #include "agent/cluster/access/records.h"
+#include "agent/cluster/control/admission.h"
 #include "agent/cluster/control/worker_directory.h"
 #include "agent/containers/images/engine/records.h"
 #include "agent/containers/images/engine/reference.h"
@@ -105,6 +107,32 @@ Result<void> forgetMachines(OfflineStore &offline, const QStringList &responding
         const auto lock = update::parseSemaphore(offline.value(key));
         if (lock && update::groupOf(key))
             QD_TRY(offline.put(key, update::toJson({lock->max, lock->max, {}})));
+    }
+    return {};
+}
+
+/// Access that has ended since the backup stays ended.
+Result<void> repeatRevocations(OfflineStore &offline, const QStringList &revocations)
+{
+    // These last minutes or days, and may have been used since.
+    QD_TRY(offline.remove(control::kTokens));
+
+    for (const QString &directory : {control::kWorkerTokens, access::kAccounts}) {
+        const auto values = offline.below(directory);
+        for (const auto &[path, value] : values.asKeyValueRange()) {
+            if (revocations.contains(access::grantOf(path, value).id))
+                QD_TRY(offline.remove(path));
+        }
+    }
+
+    // The CA's signature admits a console that the backup does not know, so it needs a record too.
+    access::KeyRecord unknown;
+    unknown.kind = access::kConsoleKind;
+    unknown.name = QStringLiteral("(paired after the backup)");
+    for (const QString &path : revocations.filter(access::kKeyRecords)) {
+        access::KeyRecord record = access::decodeKeyRecord(offline.value(path)).value_or(unknown);
+        record.revoked = true;
+        QD_TRY(offline.put(path, access::encode(record)));
     }
     return {};
 }
@@ -263,7 +291,7 @@ Result<QStringList> detachVolumes(
 std::vector<quint64> recordedVoters(const OfflineStore &offline)
 {
     std::set<quint64> ids;
-    for (const QByteArray &value : offline.below("/_qd/access/keys"))
+    for (const QByteArray &value : offline.below(access::kKeyRecords))
         ids.insert(access::decodeKeyRecord(value)
                        .value_or(access::KeyRecord())
                        .raftId.toULongLong(nullptr, 16));
@@ -382,6 +410,7 @@ Result<RebuiltStore> rebuildStore(
     offline.keyspace.skipIndexes(quint64(skipped));
     QD_TRY_ASSIGN(v3, withSkippedRevisions(image.v3, skipped));
     QD_TRY(forgetMachines(offline, survivors.responding));
+    QD_TRY(repeatRevocations(offline, options.revocations));
     if (options.holds)
         QD_TRY(pauseAutomations(offline, nowMs));
     QD_TRY(postponeHostUpdates(offline, options.holds, nowMs));

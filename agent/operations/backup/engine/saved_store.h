@@ -34,7 +34,8 @@ struct RestoreOptions {
     api::BackupTarget target;
     QString id;
     int awaitedNodes = 1;
-    bool holds = false; ///< starts no workload and no scheduled backup
+    bool holds = false;           ///< starts no workload and no scheduled backup
+    QStringList revocations = {}; ///< of the backup's series; see Contents
 };
 
 /// The nodes at the time of the backup. The store has no port for a voter, which gets

@@ -64,10 +64,13 @@ void revokeAccess(Invocation &run)
             run.out().json(
                 {{QStringLiteral("revoked"), !preview},
                  {QStringLiteral("entry"), codec::toJson(done.entry)},
+                 {QStringLiteral("alsoEnds"), QJsonArray::fromStringList(done.alsoEnds)},
                  {QStringLiteral("unenforcedOn"), QJsonArray::fromStringList(done.unenforcedOn)}});
         else
             run.out().line(
                 QLatin1String(preview ? "Would revoke " : "Revoked ") + describeEntry(done.entry));
+        for (const QString &grant : run.json() ? QStringList() : done.alsoEnds)
+            run.out().line("  and " + visible(grant));
         if (isOwnEntry(run, done.entry))
             run.out().error(
                 preview ? "Warning: this is your own certificate. You would lose access."

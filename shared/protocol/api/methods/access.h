@@ -16,7 +16,8 @@ struct RevokeRequest {
 struct Revocation {
     AccessEntry entry;
     QStringList unenforcedOn; ///< members that may run a version without revocation
-    QD_FIELDS(entry, unenforcedOn)
+    QStringList alsoEnds;     ///< the tokens, invitations and namespace users that it has issued
+    QD_FIELDS(entry, unenforcedOn, alsoEnds)
 };
 
 struct RenewedCertificate {

@@ -12,6 +12,10 @@ struct InviteRequest {
     QD_FIELDS(name, role, ttl)
 };
 
+/// On a namespace user's ServiceAccount: the access ID and the name of the admin who invited them.
+inline constexpr QLatin1String kInviterAnnotation("quarterdeck/inviter");
+inline constexpr QLatin1String kInviterNameAnnotation("quarterdeck/inviter-name");
+
 struct PendingToken {
     QString id;
     QString kind; ///< "invitation", "console", "node" or "worker"

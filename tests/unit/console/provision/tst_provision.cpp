@@ -404,6 +404,7 @@ private Q_SLOTS:
     {
         const HealthProblem warning{"a", HealthProblem::Severity::Warning};
         QVERIFY(healthGate({warning}, {warning, {.id = "b", .rule = "node.oldAgent"}}));
+        QVERIFY(healthGate({}, {{.id = "b", .rule = "ca.exposed"}}));
         QVERIFY(!healthGate({}, {warning}));
         QVERIFY(!healthGate({warning}, {{"a", HealthProblem::Severity::Error}}));
         QVERIFY(!healthGate({}, {{"a", HealthProblem::Severity::Unknown}}));

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/cluster/access/grants.h"
 #include "agent/operations/departures/engine/plan.h"
 #include "tests/support/proof.h"
 
@@ -120,7 +121,33 @@ private Q_SLOTS:
         QCOMPARE(exposures(cluster).size(), 0);
     }
 
-    void aReplacementWithTheSameNameDoesNotEndTheAdvice()
+    void onlyAnAdminsRevocationEndsWorkerTokensAndNamespaceUsers()
+    {
+        using enum access::Grant::Kind;
+        access::KeyRecord root = admin("root@node-2");
+        QVERIFY(!endsWith({.kind = Token, .issuer = "k"}, "k", root));
+        root.revoked = true;
+        QVERIFY(endsWith({.kind = Token, .issuer = "k"}, "k", root));
+        for (const auto kind : {WorkerToken, NamespaceUser})
+            QVERIFY(!endsWith({.kind = kind, .issuer = "k"}, "k", root));
+        root.dismissed = 50;
+        for (const auto kind : {Token, WorkerToken, NamespaceUser}) {
+            QVERIFY(endsWith({.kind = kind, .issuer = "k"}, "k", root));
+            QVERIFY(!endsWith({.kind = kind, .issuer = "j", .issuerName = root.name}, "k", root));
+        }
+    }
+
+    void revokingASessionEndsTheGrantsOfEarlierSessions()
+    {
+        access::KeyRecord ann = admin("sso:ann");
+        ann.revoked = true;
+        ann.dismissed = 50;
+        QVERIFY(endsWith({.issuer = "old", .issuerName = "sso:ann", .created = 40}, "k", ann));
+        QVERIFY(!endsWith({.issuer = "new", .issuerName = "sso:ann", .created = 60}, "k", ann));
+        QVERIFY(!endsWith({.issuer = "old", .issuerName = "sso:bob", .created = 40}, "k", ann));
+    }
+
+    void aReplacementWithTheSameNameDoesNotEndTheWarning()
     {
         departures::Cluster cluster = upgradedAfterRemoval();
         cluster.access.roster.members.append({3, "m3", "node-2"});
