@@ -125,7 +125,8 @@ void UnitRegistry::submit(
 
 void UnitRegistry::keepText(const QString &unit, const QString &text, const Kept &done)
 {
-    if (const auto ok = acceptable(unit, text, m_mirror.state().isStrict()); !ok) {
+    const ClusterState &state = m_mirror.state();
+    if (const auto ok = acceptable(unit, text, state.isStrict(), state.hasSystemd()); !ok) {
         QTimer::singleShot(0, this, [done, error = ok.error()] { done(fail(error)); });
         return;
     }

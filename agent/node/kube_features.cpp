@@ -339,8 +339,9 @@ control::Feature startKubernetes(
     if (config.kubePort != 0)
         all->kubeletPort.emplace(context, *all->pages, voter);
     startOperations(*all, agent, core, images, metrics, runtime.trash());
-    all->health =
-        health::start({agent, context, all->kubelet.get(), all->operations, core.fleet}, core.etcd);
+    all->health = health::start(
+        {agent, context, all->kubelet.get(), all->operations, core.fleet, {&docker, &runtime}},
+        core.etcd);
     return all;
 }
 

@@ -12,7 +12,7 @@ RequestDialog {
         [qsTr("Restore quorum"), "cluster.quorum site.alone", "member"],
         [qsTr("Manage members"), "cluster.alarm", "member"],
         [qsTr("Manage nodes"), "cluster.voters node.memory node.overloaded node.pressure "
-         + "disk.space cluster.twoVoters", "node"],
+         + "disk.space cluster.twoVoters node.limits", "node"],
         [qsTr("Replace node"), "node.lost", "provision", "replace"],
         [qsTr("Open shell"), "node.engine node.oldEngine node.oldAgent service.range service.port "
          + "dns.unreachable", "shell"],

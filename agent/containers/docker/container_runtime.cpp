@@ -41,7 +41,6 @@ ContainerRuntime::ContainerRuntime(Daemon &daemon, Inventory &inventory, ImageSt
 Task<containers::Started> ContainerRuntime::run(api::ContainerRun request)
 {
     QD_CO_TRY(co_await m_inventory.startDaemon());
-    containers::dropUnenforceable(request); // container.run warns
     QD_CO_TRY_ASSIGN(created, co_await create(request));
     const QString id = (*created)[u"Id"].toString();
     auto started = co_await startCreated(*created, request.attach);
@@ -67,7 +66,11 @@ Task<containers::Started> ContainerRuntime::run(api::ContainerRun request)
 
 Task<QJsonValue> ContainerRuntime::create(api::ContainerRun request)
 {
-    QD_CO_TRY_ASSIGN(settings, createRequest(request));
+    const QStringList dropped = containers::dropUnenforceable(request);
+    auto settings = createRequest(request);
+    QD_CO_TRY(settings);
+    if (!dropped.isEmpty())
+        settings->insert(u"Labels", QJsonObject{{kUnenforcedLabel, dropped.join(u'\n')}});
     const Request creation(
         "POST", QStringLiteral("/containers/create?name=") + encoded(request.name), *settings);
     if (request.pull != u"always") {

@@ -22,6 +22,10 @@ public:
     Task<std::unique_ptr<containers::Attachment>>
     exec(QString id, api::ContainerExec request) override;
     Task<containers::Counters> counters(QString id) override;
+    QMultiMap<QString, QString> unenforcedLimits() const override
+    {
+        return m_inventory.unenforcedLimits();
+    }
 
 private:
     /// Pulls as the request says. Produces Docker's response.

@@ -230,6 +230,21 @@ void Inventory::store(const QJsonObject &inspect, const QList<ClientProcess> &cl
     }
     entry.row = std::move(row);
     entry.imageId = inspect[u"Image"].toString();
+    constexpr qsizetype kMaxLabelChars = 1024; // an image can have the label too
+    const QString label = inspect[u"Config"][u"Labels"][kUnenforcedLabel].toString();
+    entry.unenforced = label.left(kMaxLabelChars).split(u'\n', Qt::SkipEmptyParts);
+}
+
+QMultiMap<QString, QString> Inventory::unenforcedLimits() const
+{
+    QMultiMap<QString, QString> names;
+    for (const Entry &entry : m_entries) {
+        if (entry.row.state != Container::State::Running)
+            continue;
+        for (const QString &cause : entry.unenforced)
+            names.insert(cause, entry.row.name);
+    }
+    return names;
 }
 
 void Inventory::publish()

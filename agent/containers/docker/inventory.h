@@ -10,6 +10,9 @@
 
 namespace qd::docker {
 
+/// The limits that a container was created without, a line each.
+inline const QString kUnenforcedLabel = QStringLiteral("quarterdeck.unenforced-limits");
+
 /// The daemon's containers and images, kept current through /events. Empty while it is stopped.
 ///
 /// An event only marks its subject as changed. All reads share one connection that stays open:
@@ -24,6 +27,8 @@ public:
     bool isLoaded() const { return m_isLoaded; }
     QList<Container> containers() const { return m_publishedContainers; }
     QList<Image> images() const { return m_publishedImages.value_or(QList<Image>()); }
+    /// See containers::Runtime.
+    QMultiMap<QString, QString> unenforcedLimits() const;
 
     /// Starts the daemon if necessary, and waits until isLoaded().
     Task<> startDaemon();
@@ -41,6 +46,7 @@ private:
         Container row;
         QString imageId;
         qint32 clientPid = 0;
+        QStringList unenforced = {};
     };
     struct Changes {
         QStringList containers; ///< IDs, oldest change first

@@ -67,6 +67,12 @@ QString defaultProfileText()
     return abi + profile.arg(kDefaultAppArmor, writes, peers);
 }
 
+bool lacksNamedProfile(const Launch &launch)
+{
+    const QString &name = launch.appArmorProfile;
+    return !name.isEmpty() && name != kDefaultAppArmor && name != kNoAppArmor && !hasAppArmor();
+}
+
 Result<QString> prepareAppArmor(const Launch &launch)
 {
     QString name = launch.appArmorProfile;

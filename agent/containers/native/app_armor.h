@@ -8,6 +8,9 @@ namespace qd::nativeruntime {
 /// The container's profile, which is loaded by then; empty if it gets none. It blocks.
 Result<QString> prepareAppArmor(const Launch &launch);
 
+/// Whether it asks for a profile of its own, on a node without AppArmor.
+bool lacksNamedProfile(const Launch &launch);
+
 /// The source of kDefaultAppArmor.
 QString defaultProfileText();
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/native/native_runtime.h"
 
+#include "agent/containers/native/app_armor.h"
 #include "agent/containers/native/blocking.h"
 #include "agent/containers/native/container_files.h"
 #include "agent/containers/native/counters.h"
@@ -9,6 +10,7 @@
 #include "agent/containers/native/log_attachment.h"
 #include "agent/containers/native/probe_runners.h"
 #include "agent/containers/native/run_attachment.h"
+#include "agent/containers/service/limit_support.h"
 #include "agent/host/trash/node_trash.h"
 #include "shared/async/async.h"
 #include "shared/base/string_utils.h"
@@ -166,6 +168,26 @@ QList<Container> NativeRuntime::containers() const
             rows.append(instance->container());
     }
     return rows;
+}
+
+QMultiMap<QString, QString> NativeRuntime::unenforcedLimits() const
+{
+    if (m_instances.empty())
+        return {};
+    const auto support = containers::LimitSupport::detect();
+    QMultiMap<QString, QString> names;
+    for (const auto &[id, instance] : m_instances) {
+        const Container container = instance->container();
+        if (container.state != Container::State::Running)
+            continue;
+        const Launch &launch = instance->record().launch;
+        for (const QString &cause : containers::limitWarnings(launch.limits, support))
+            names.insert(cause, container.name);
+        if (lacksNamedProfile(launch))
+            names.insert(
+                "The AppArmor profile is not enforced: the node has no AppArmor", container.name);
+    }
+    return names;
 }
 
 Task<containers::Started> NativeRuntime::run(api::ContainerRun request)

@@ -39,6 +39,7 @@ public:
     Task<std::unique_ptr<containers::Attachment>>
     exec(QString id, api::ContainerExec request) override;
     Task<containers::Counters> counters(QString id) override;
+    QMultiMap<QString, QString> unenforcedLimits() const override;
 
     // For the kubelet. The containers of pods are not among containers().
 

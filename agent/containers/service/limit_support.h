@@ -2,6 +2,7 @@
 #pragma once
 
 #include <QStringList>
+#include <optional>
 
 namespace qd::containers {
 
@@ -20,11 +21,11 @@ bool canLimitSwap(const QString &cgroups = QStringLiteral("/sys/fs/cgroup"));
 
 /// Clears the limits of a request or a launch that cannot be enforced. Returns a warning for each.
 template <class Limits>
-QStringList dropUnenforceable(Limits &limits)
+QStringList dropUnenforceable(Limits &limits, std::optional<LimitSupport> known = {})
 {
     if (limits.memoryBytes == 0 && limits.cpuMillicores == 0 && limits.maxProcesses == 0)
         return {};
-    const LimitSupport support = LimitSupport::detect();
+    const LimitSupport support = known ? *known : LimitSupport::detect();
     QStringList warnings;
     if (!support.memory && std::exchange(limits.memoryBytes, 0) > 0)
         warnings << "The memory limit is not enforced: the node has no memory controller. Add "
@@ -39,9 +40,9 @@ QStringList dropUnenforceable(Limits &limits)
 }
 
 template <class Limits>
-QStringList limitWarnings(Limits limits)
+QStringList limitWarnings(Limits limits, std::optional<LimitSupport> known = {})
 {
-    return dropUnenforceable(limits);
+    return dropUnenforceable(limits, known);
 }
 
 } // namespace qd::containers

@@ -62,6 +62,8 @@ public:
     virtual Task<std::unique_ptr<Attachment>> logs(QString id, api::ContainerLogs request) = 0;
     virtual Task<std::unique_ptr<Attachment>> exec(QString id, api::ContainerExec request) = 0;
     virtual Task<Counters> counters(QString id) = 0;
+    /// The names of the running containers that lack a limit, by the cause. Those of pods too.
+    virtual QMultiMap<QString, QString> unenforcedLimits() const { return {}; }
 
 Q_SIGNALS:
     /// containers() has changed.

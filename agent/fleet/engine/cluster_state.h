@@ -40,6 +40,11 @@ public:
 
     const Keys &keys() const { return m_keys; }
     const QMap<QString, MachineDocument> &machines() const { return m_machines; }
+    /// Whether any machine has systemd as its unit engine.
+    bool hasSystemd() const
+    {
+        return std::ranges::any_of(m_machines, &MachineDocument::usesSystemd);
+    }
     /// Whether the machine was a worker when it was last present.
     bool isWorker(const QString &machineId) const { return m_workers.contains(machineId); }
     /// What the machine says of itself, and what was set from outside over that.

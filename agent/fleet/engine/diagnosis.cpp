@@ -5,6 +5,7 @@
 #include "shared/formats/unitfile/check.h"
 #include "shared/formats/unitfile/fleet_section.h"
 #include "shared/formats/unitfile/legacy_docker.h"
+#include "shared/formats/unitfile/support.h"
 #include "shared/formats/unitfile/unit_name.h"
 
 namespace qd::fleet {
@@ -39,7 +40,7 @@ int firstRequirement(const unitfile::UnitFile &file)
 
 } // namespace
 
-QList<UnitDiagnostic> diagnose(const QString &name, const QString &text)
+QList<UnitDiagnostic> diagnose(const QString &name, const QString &text, bool hasSystemd)
 {
     QList<UnitDiagnostic> out;
     const auto refuse = [&](int line, const QString &why) {
@@ -53,8 +54,9 @@ QList<UnitDiagnostic> diagnose(const QString &name, const QString &text)
                    .arg(unitfile::nameType(name)));
     const QByteArray bytes = text.toUtf8();
     const unitfile::UnitFile file = unitfile::parse(bytes);
+    const auto refusal = hasSystemd ? unitfile::Problem::Warning : unitfile::Problem::Error;
     for (const unitfile::Problem &problem : unitfile::check(name, bytes) +
-                                                unitfile::checkSupport(bytes) +
+                                                unitfile::checkSupport(name, file, refusal) +
                                                 unitfile::checkLegacyDocker(file))
         out.append(said(problem));
     QList<unitfile::Problem> odd;
@@ -70,14 +72,14 @@ QList<UnitDiagnostic> diagnose(const QString &name, const QString &text)
     return out;
 }
 
-Result<void> acceptable(const QString &name, const QString &text, bool isStrict)
+Result<void> acceptable(const QString &name, const QString &text, bool isStrict, bool hasSystemd)
 {
     if (text.size() > kMostText)
         return fail(
             code::limit, QStringLiteral("The unit file of %1 exceeds %2 KiB.")
                              .arg(name.left(256))
                              .arg(kMostText / 1024));
-    for (const UnitDiagnostic &problem : diagnose(name, text)) {
+    for (const UnitDiagnostic &problem : diagnose(name, text, hasSystemd)) {
         if (problem.severity != UnitDiagnostic::Severity::Error)
             continue;
         const QString line = QString::number(problem.line);

@@ -78,6 +78,7 @@ std::optional<MachineDocument> readMachine(const QByteArray &json)
     out.publicIp = field(*object, "PublicIP");
     out.version = field(*object, "Version");
     out.isWorker = object->value(u"Capabilities")[u"DISABLE_ENGINE"].toBool();
+    out.usesSystemd = object->value(u"Programs")[u"UnitEngine"].toString().startsWith(u"systemd");
     const QJsonObject metadata = object->value(QLatin1String("Metadata")).toObject();
     for (auto it = metadata.begin(); it != metadata.end(); ++it)
         out.metadata.insert(it.key(), it.value().toString());

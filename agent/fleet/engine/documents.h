@@ -86,7 +86,8 @@ struct MachineDocument {
     QString publicIp;
     QMap<QString, QString> metadata;
     QString version;
-    bool isWorker = false; ///< fleet's capability DISABLE_ENGINE
+    bool isWorker = false;    ///< fleet's capability DISABLE_ENGINE
+    bool usesSystemd = false; ///< as its unit engine; only read, from the versions of its programs
 
     bool operator==(const MachineDocument &) const = default;
 };

@@ -161,7 +161,7 @@ std::optional<QString> TaskMethods::newTextOf(const Call &call, const QString &u
     const QString text = call->text.value_or(QString());
     if (text.isEmpty())
         return refuse(code::badInput, "%1 is a global unit, so the new unit file is required.");
-    if (const auto ok = acceptable(unit, text); !ok) {
+    if (const auto ok = acceptable(unit, text, false, m_service.state().hasSystemd()); !ok) {
         call.reply(fail(ok.error()));
         return std::nullopt;
     }

@@ -110,7 +110,7 @@ void UnitMethods::check(const rpc::CallOf<api::kUnitCheck> &call)
         call.reply(fail(acceptable(call->name, text).error()));
         return;
     }
-    const auto found = diagnose(call->name, text);
+    const auto found = diagnose(call->name, text, m_service.state().hasSystemd());
     call.reply(api::UnitDiagnostics{found});
 }
 

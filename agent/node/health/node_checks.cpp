@@ -97,6 +97,7 @@ NodeChecks::NodeChecks(const Setup &setup, std::function<void()> onComplete)
           {"usage", [this] { return checkUsage(); }, 2'000},
           {"update", [this] { return checkUpdate(); }, 2'000},
           {"units", [this] { return checkUnits(); }, 2'000},
+          {"limits", [this] { return checkLimits(); }, 2'000},
           {"versions", [this] { return checkVersions(); }, 2'000},
           {"network", [this] { return checkNetworkStatus(); }, 1'000},
           {"overlay", [this] { return checkOverlay(); }, 1'000},
@@ -207,6 +208,25 @@ Task<QString> NodeChecks::whyFailed(QString path)
     if (status != 0 && (result == u"signal" || result == u"core-dump"))
         co_return QStringLiteral("Killed by signal %1").arg(status);
     co_return QString("Result: " + result);
+}
+
+Task<Problems> NodeChecks::checkLimits()
+{
+    QMultiMap<QString, QString> workloads;
+    for (const containers::Runtime *runtime : m_setup.runtimes)
+        workloads += runtime->unenforcedLimits();
+
+    if (m_engine.isOpen() || m_engine.open()) { // otherwise checkUnits() reports it
+        auto listing = fromCallback<QVariantList>(
+            [this](const auto &done) { m_engine.manager("ListUnenforcedSettings", {}, done); });
+        const auto listed = co_await listing;
+        // Neither systemd nor the previous release's engine has the method.
+        if (!listed && !systemd::errorName(listed.error()).endsWith(u".UnknownMethod"))
+            co_return fail(listed.error().during("Cannot list the units' limits"));
+        for (const QString &row : listed.value_or(QVariantList()).value(0).toStringList())
+            workloads.insert(row.section(u' ', 1), row.section(u' ', 0, 0));
+    }
+    co_return limitProblems(workloads, m_self);
 }
 
 Task<Problems> NodeChecks::checkVersions()

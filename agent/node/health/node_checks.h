@@ -36,6 +36,7 @@ private:
     Task<Problems> checkUpdate();
     Task<Problems> checkUnits();
     Task<QString> whyFailed(QString path);
+    Task<Problems> checkLimits();
     Task<Problems> checkVersions();
     Task<Problems> checkNetworkStatus();
     Task<Problems> checkOverlay();

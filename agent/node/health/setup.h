@@ -19,6 +19,7 @@ struct Setup {
     const kube::LocalPods *pods; ///< null if this node cannot run containers
     const operations::Features &operations;
     fleet::Service &fleet;
+    std::vector<const containers::Runtime *> runtimes = {};
     qint64 startedMs = agent.clock.monotonicMs();
 };
 

@@ -106,7 +106,7 @@ void addAbsent(QVariantMap &out)
         out[QLatin1String(name)] = QString();
     for (const char *name : {"RootHash", "RootHashSignature"})
         out[QLatin1String(name)] = QByteArray();
-    for (const char *name : {"AppArmorProfile", "SELinuxContext", "SmackProcessLabel"})
+    for (const char *name : {"SELinuxContext", "SmackProcessLabel"})
         out[QLatin1String(name)] = QVariant::fromValue(OptionalName());
     for (const char *name : {"LoadCredentialEncrypted", "RootImageOptions"})
         out[QLatin1String(name)] = QVariant::fromValue(QList<Pair>());

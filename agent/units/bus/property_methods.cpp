@@ -44,6 +44,22 @@ Result<Change> changeOf(const Unit &unit, const Setting &setting)
     return out;
 }
 
+/// An option has one drop-in, so a change that adds to a list must repeat the earlier entries.
+Change withEarlierEntries(Change change, const Unit &unit, const QList<Change> &earlier)
+{
+    const auto entries = entriesOf(unit.resources, change.option);
+    if (!entries || change.values.first().isEmpty())
+        return change;
+    QStringList values = QStringList{QString()} + *entries;
+    for (const Change &other : earlier) {
+        if (other.option == change.option)
+            values = other.values;
+    }
+    change.values = values + change.values;
+    change.values.removeDuplicates();
+    return change;
+}
+
 QByteArray textOf(const Change &change)
 {
     QByteArray out = "# This is a drop-in unit file extension, created via \"systemctl "
@@ -87,7 +103,7 @@ setProperties(Context &context, const QString &name, bool runtime, const QList<S
         const auto change = changeOf(unit, setting);
         if (!change)
             return fail(change.error());
-        changes.append(*change);
+        changes.append(withEarlierEntries(*change, unit, changes));
     }
     const QString folder = folderOf(context, unit, runtime);
     if (folder.isEmpty())

@@ -4,6 +4,8 @@
 #include "agent/units/engine/options/resource_options.h"
 #include "shared/formats/unitfile/cpu_bits.h"
 
+#include <sys/socket.h>
+
 namespace qd::units::bus {
 
 namespace {
@@ -31,6 +33,14 @@ struct Value {
         return QVariant::fromValue(rows);
     }
 };
+
+QVariant prefixRows(const QList<unitfile::IpPrefix> &prefixes)
+{
+    QList<PrefixRow> rows;
+    for (const unitfile::IpPrefix &prefix : prefixes)
+        rows.append({prefix.isIpv6() ? AF_INET6 : AF_INET, prefix.address, uint(prefix.length)});
+    return QVariant::fromValue(rows);
+}
 
 /// What is left of a limit for the unit, be it its own or that of a slice above it.
 quint64 memoryLeft(const Context &context, const Unit &unit)
@@ -65,6 +75,8 @@ void addResourceProperties(QVariantMap &out, const Unit &unit)
     out[QStringLiteral("Delegate")] = r.delegate;
     out[QStringLiteral("DelegateControllers")] = r.delegatedControllers;
     out[QStringLiteral("DisableControllers")] = r.disabledControllers;
+    out[QStringLiteral("IPAddressAllow")] = prefixRows(r.addresses.allowed);
+    out[QStringLiteral("IPAddressDeny")] = prefixRows(r.addresses.denied);
     out[QStringLiteral("IPAccounting")] = false;
     for (const char *name :
          {"MemoryCurrent", "MemoryAvailable", "CPUUsageNSec", "TasksCurrent", "IOReadBytes",

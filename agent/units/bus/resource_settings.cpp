@@ -5,6 +5,7 @@
 #include "shared/formats/unitfile/cpu_bits.h"
 
 #include <limits>
+#include <sys/socket.h>
 
 namespace qd::units::bus {
 
@@ -50,6 +51,12 @@ QList<SettingLine> listLines(const QString &option, const QStringList &values)
     for (const QString &value : values)
         out.append({option, value});
     return out;
+}
+
+/// As in systemd, entries add to the list, and only an empty array resets it.
+QList<SettingLine> addedLines(const QString &option, const QStringList &values)
+{
+    return listLines(option, values).mid(values.isEmpty() ? 0 : 1);
 }
 
 bool isPlainWord(const QString &word)
@@ -127,7 +134,23 @@ Lines ofDevices(const QVariant &value)
             return std::nullopt;
         values.append(text);
     }
-    return listLines(QStringLiteral("DeviceAllow"), values);
+    return addedLines(QStringLiteral("DeviceAllow"), values);
+}
+
+Lines ofPrefixes(const QString &option, const QVariant &value)
+{
+    if (signatureOf(value) != u"a(iayu)")
+        return std::nullopt;
+    QStringList values;
+    for (const PrefixRow &row : qdbus_cast<QList<PrefixRow>>(value)) {
+        const qsizetype bytes = row.address.size();
+        const bool fits =
+            row.family == AF_INET ? bytes == 4 : row.family == AF_INET6 && bytes == 16;
+        if (!fits || row.length > bytes * 8)
+            return std::nullopt;
+        values.append(unitfile::IpPrefix{row.address, int(row.length)}.text());
+    }
+    return addedLines(option, values);
 }
 
 Lines ofControllers(const QString &option, const QVariant &value)
@@ -153,6 +176,8 @@ Lines resourceLines(const Setting &setting)
         return QList<SettingLine>{{property.chopped(5), shareText(value.toUInt())}};
     if (property == u"DeviceAllow")
         return ofDevices(value);
+    if (property == u"IPAddressAllow" || property == u"IPAddressDeny")
+        return ofPrefixes(property, value);
     if (property == u"DevicePolicy") {
         const QString policy = value.toString();
         const bool isOne = policy == u"auto" || policy == u"closed" || policy == u"strict";
@@ -166,6 +191,22 @@ Lines resourceLines(const Setting &setting)
     if (property == u"DisableControllers")
         return ofControllers(property, value);
     return std::nullopt;
+}
+
+std::optional<QStringList> entriesOf(const ResourceSettings &resources, const QString &option)
+{
+    QStringList entries;
+    if (option == u"DeviceAllow") {
+        for (const unitfile::DeviceRule &rule : resources.devices) // the latest is first
+            entries.prepend(rule.device + u' ' + rule.access);
+        return entries;
+    }
+    if (option != u"IPAddressAllow" && option != u"IPAddressDeny")
+        return std::nullopt;
+    const AddressFilter &filter = resources.addresses;
+    for (const auto &prefix : option == u"IPAddressAllow" ? filter.allowed : filter.denied)
+        entries.append(prefix.text());
+    return entries;
 }
 
 bool isLive(const QString &property)

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/units/bus/wire_types.h"
+#include "agent/units/engine/resources.h"
 
 #include <optional>
 
@@ -18,6 +19,9 @@ struct SettingLine {
 /// The lines of one property; nothing when it is none of resource control, or has a value of
 /// another type. "MemoryMaxScale" and its like are shares, of 2^32 - 1.
 std::optional<QList<SettingLine>> resourceLines(const Setting &setting);
+
+/// The present entries of an option to which a property adds; nothing for any other option.
+std::optional<QStringList> entriesOf(const ResourceSettings &resources, const QString &option);
 
 /// Whether a property may be set while the unit runs.
 bool isLive(const QString &property);

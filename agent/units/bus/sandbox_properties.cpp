@@ -51,6 +51,8 @@ void addFlags(QVariantMap &out, const Sandbox &sandbox)
     flag("ProtectKernelLogs", sandbox.protectKernelLogs);
     flag("ProtectKernelModules", sandbox.protectKernelModules);
     flag("ProtectKernelTunables", sandbox.protectKernelTunables);
+    out[QStringLiteral("AppArmorProfile")] =
+        QVariant::fromValue(OptionalName{sandbox.isAppArmorOptional, sandbox.appArmorProfile});
 }
 
 void addPaths(QVariantMap &out, const Sandbox &sandbox)

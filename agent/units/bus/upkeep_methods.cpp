@@ -50,6 +50,17 @@ void listUsers(const Context &context, const Call &call)
     call.reply({QVariant::fromValue(rows)});
 }
 
+/// For health; systemd has no such method. A row is "UNIT CAUSE".
+void listUnenforced(const Context &context, const Call &call)
+{
+    QStringList rows;
+    for (const Unit *unit : context.manager.units()) {
+        for (const QString &cause : context.manager.unenforced(*unit))
+            rows.append(unit->id + u' ' + cause);
+    }
+    call.reply({rows});
+}
+
 void userByName(const Context &context, const Call &call)
 {
     const QMap<QString, quint32> all = context.manager.dynamicUsers();
@@ -88,6 +99,8 @@ Methods upkeepMethods(Context &context)
     add("CleanUnit", "sas", "",
         [&](const Call &call) { clean(context, call, call.text(0), call.texts(1)); });
     add("GetDynamicUsers", "", "a(us)", [&](const Call &call) { listUsers(context, call); });
+    add("ListUnenforcedSettings", "", "as",
+        [&](const Call &call) { listUnenforced(context, call); });
     add("LookupDynamicUserByName", "s", "u", [&](const Call &call) { userByName(context, call); });
     add("LookupDynamicUserByUID", "u", "s", [&](const Call &call) { userByNumber(context, call); });
     return out;

@@ -67,6 +67,7 @@ QD_WIRE_FIELDS(NamedBytes, v.name, v.bytes)
 QD_WIRE_FIELDS(OptionalName, v.optional, v.name)
 QD_WIRE_FIELDS(PermissionList, v.allows, v.names)
 QD_WIRE_FIELDS(BoundPath, v.source, v.target, v.optional, v.flags)
+QD_WIRE_FIELDS(PrefixRow, v.family, v.address, v.length)
 QD_WIRE_FIELDS(QueuedJob, v.id, v.path, v.unit, v.unitPath, v.type)
 #undef QD_WIRE_FIELDS
 
@@ -139,8 +140,8 @@ void registerWireTypes()
     registerEach<
         UnitRow, JobRow, Pair, FileChange, ProcessRow, JobRef, UnitRef, ConditionRow, ExecRow,
         ExecExRow, ExitSet, CalendarRow, MonotonicRow, OptionalPath, NumberedPath, NumberedName,
-        FolderLinkRow, NamedBytes, OptionalName, PermissionList, BoundPath, Setting, QueuedJob,
-        Properties>();
+        FolderLinkRow, NamedBytes, OptionalName, PermissionList, BoundPath, PrefixRow, Setting,
+        QueuedJob, Properties>();
     qDBusRegisterMetaType<QByteArrayList>();
 }
 

@@ -147,6 +147,13 @@ struct BoundPath {
     quint64 flags = 0;
 };
 
+/// (iayu): an entry of IPAddressAllow= or IPAddressDeny=.
+struct PrefixRow {
+    qint32 family = 0;
+    QByteArray address;
+    quint32 length = 0;
+};
+
 /// (sv): a property that a caller sets.
 struct Setting {
     QString name;
@@ -200,6 +207,7 @@ QD_WIRE_TYPE(NamedBytes)
 QD_WIRE_TYPE(OptionalName)
 QD_WIRE_TYPE(PermissionList)
 QD_WIRE_TYPE(BoundPath)
+QD_WIRE_TYPE(PrefixRow)
 QD_WIRE_TYPE(Setting)
 QD_WIRE_TYPE(QueuedJob)
 QD_WIRE_TYPE(Properties)

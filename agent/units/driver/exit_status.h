@@ -29,6 +29,7 @@ constexpr int kNamespace = 226;
 constexpr int kNoNewPrivileges = 227;
 constexpr int kSeccomp = 228;
 constexpr int kPersonality = 230;
+constexpr int kAppArmor = 231;
 constexpr int kRuntimeDirectory = 233;
 constexpr int kKeyring = 237;
 constexpr int kStateDirectory = 238; // then 239 CACHE, 240 LOGS, 241 CONFIGURATION

@@ -255,6 +255,7 @@ Result<qint32> LinuxDriver::spawn(const SpawnRequest &request)
     planConfinement(
         plan, request, {m_places, m_spaces, m_syscalls, open.notifySocket, open.credentials});
     complain(request.unit, plan.warnings);
+    complain(request.unit, plan.skippedProtections, Skipped::Protection);
     plan.groupFiles = *files;
     plan.birthplace = birthplaceIn(cgroup);
     if (plan.birthplace >= 0)
@@ -311,7 +312,7 @@ void LinuxDriver::readReport(pid_t pid)
     ssize_t size = 0;
     while ((size = read(child.reportFile, &report, sizeof report)) == sizeof report &&
            report.status == 0)
-        complain(child.unit, {skippedWarning(report.setting, report.error)});
+        complain(child.unit, {skippedWarning(report.setting, report.error)}, report.kind);
     if (size < 0 && (errno == EAGAIN || errno == EINTR))
         return;
     child.report->setEnabled(false);
@@ -572,8 +573,9 @@ bool LinuxDriver::hasDevice(const QString &path) const
 
 Result<void> LinuxDriver::openSockets(const QString &unit, const SocketSettings &socket)
 {
+    QD_TRY_ASSIGN(cgroup, filterSockets(unit, socket));
     auto sockets = std::make_unique<ListenSockets>(socket);
-    const auto opened = sockets->open();
+    const auto opened = sockets->open(cgroup->get());
     sayComplaints(unit, *sockets);
     if (!opened)
         return opened;
@@ -604,10 +606,12 @@ void LinuxDriver::sayComplaints(const QString &unit, ListenSockets &sockets)
     complain(unit, sockets.takeComplaints());
 }
 
-void LinuxDriver::complain(const QString &unit, const QStringList &complaints)
+void LinuxDriver::complain(const QString &unit, const QStringList &complaints, Skipped kind)
 {
     for (const QString &text : complaints) {
-        const auto notify = [this, unit, text] { m_events->settingSkipped(unit, text); };
+        const auto notify = [this, unit, text, kind] {
+            m_events->settingSkipped(unit, text, kind);
+        };
         QMetaObject::invokeMethod(this, notify, Qt::QueuedConnection); // never from inside a call
         m_parts.journal->entry(
             {{"MESSAGE", (unit + QStringLiteral(": ") + text).toUtf8()},

@@ -13,6 +13,7 @@
 #include "agent/units/engine/driver.h"
 #include "agent/units/engine/journal_sink.h"
 #include "shared/base/clock.h"
+#include "shared/os/file_descriptor.h"
 
 #include <QHash>
 #include <QObject>
@@ -109,6 +110,7 @@ public:
     void limitGroup(
         const QString &unit, const QString &controlGroup,
         const ResourceSettings &resources) override;
+    QStringList unenforcedLimits(const QString &controlGroup) const override;
     void setStarting(bool starting) override;
     ResourceUse use(const QString &controlGroup) const override;
     void unitEnded(const QString &unit) override { endOwn(unit); }
@@ -175,7 +177,9 @@ private:
     void endCredentials(const QString &unit);
     Result<void> addSockets(const SpawnRequest &request, OpenFiles &files) const;
     void sayComplaints(const QString &unit, ListenSockets &sockets);
-    void complain(const QString &unit, const QStringList &complaints);
+    void
+    complain(const QString &unit, const QStringList &complaints, Skipped kind = Skipped::Setting);
+    Result<FileDescriptor> filterSockets(const QString &unit, const SocketSettings &socket);
     void delegate(const SpawnRequest &request);
     int birthplaceIn(const QString &group) const;
     void keepConnection(const QString &unit, int file, Connection connection);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // What control groups say of processes, and what processes may use because of theirs.
+#include "agent/units/driver/cgroups/bpf_filters.h"
 #include "agent/units/driver/cgroups/control_groups.h"
 #include "agent/units/driver/exec/users.h"
 #include "agent/units/driver/linux_driver.h"
@@ -7,6 +8,7 @@
 
 #include "shared/os/files.h"
 #include "shared/os/proc.h"
+#include <QDir>
 #include <QFile>
 #include <fcntl.h>
 #include <unistd.h>
@@ -68,6 +70,33 @@ void LinuxDriver::limitGroup(
     if (controlGroup.isEmpty() || controlGroup.endsWith(QLatin1String(".slice")))
         return; // what is in a slice is in groups of its own
     m_resources->takeIn(controlGroup, processes(controlGroup));
+}
+
+QStringList LinuxDriver::unenforcedLimits(const QString &controlGroup) const
+{
+    return m_resources ? m_resources->unenforced(controlGroup) : QStringList();
+}
+
+/// Returns the file by which a process enters the socket unit's filtered cgroup. It is invalid if
+/// the sockets will have no filter.
+Result<FileDescriptor> LinuxDriver::filterSockets(const QString &unit, const SocketSettings &socket)
+{
+    if (socket.addresses.passesAll())
+        return FileDescriptor();
+    const QString top = m_groups->unifiedFolder();
+    const QString directory = top.isEmpty() ? QString() : top + socket.controlGroup;
+    if (!directory.isEmpty())
+        QDir().mkpath(directory); // a failure shows in the next step
+    if (const auto done = filterAddresses(directory, socket.addresses); !done) {
+        complain(
+            unit, {"IPAddressDeny= is not enforced: " + done.error().text()}, Skipped::Protection);
+        return FileDescriptor();
+    }
+
+    FileDescriptor entrance(openEntrance(directory, true, Entrant::Itself));
+    if (!entrance.isValid())
+        return errnoFailure("cannot enter " + directory);
+    return entrance;
 }
 
 void LinuxDriver::setStarting(bool starting)

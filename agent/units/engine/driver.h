@@ -62,6 +62,9 @@ struct ProcessEnd {
     qint32 status = 0;
 };
 
+/// What a unit runs without. A protection would have confined it.
+enum class Skipped { Setting, Protection };
+
 /// Who a name of User= is.
 struct UserInfo {
     QString name;
@@ -147,6 +150,12 @@ public:
         Q_UNUSED(unit);
         Q_UNUSED(controlGroup);
         Q_UNUSED(resources);
+    }
+    /// What the last attempt to limit the group could not do, a sentence each.
+    virtual QStringList unenforcedLimits(const QString &controlGroup) const
+    {
+        Q_UNUSED(controlGroup);
+        return {};
     }
     /// Whether the machine is starting: Startup...= counts in what is limited from now on.
     virtual void setStarting(bool starting) { Q_UNUSED(starting); }
@@ -328,10 +337,11 @@ public:
     /// The kernel, out of memory, has ended a process of a group. It is told before the end is.
     virtual void memoryRanOut(const QString &controlGroup) { Q_UNUSED(controlGroup); }
     /// A setting of a unit has no effect in its current run. The driver has logged it.
-    virtual void settingSkipped(const QString &unit, const QString &warning)
+    virtual void settingSkipped(const QString &unit, const QString &warning, Skipped kind)
     {
         Q_UNUSED(unit);
         Q_UNUSED(warning);
+        Q_UNUSED(kind);
     }
     /// The last process of a group is gone.
     virtual void groupEmptied(const QString &controlGroup) = 0;

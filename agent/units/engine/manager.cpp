@@ -3,6 +3,7 @@
 #include "agent/units/engine/manager.h"
 
 #include "agent/units/engine/builtin_units.h"
+#include "agent/units/engine/effective_resources.h"
 #include "agent/units/engine/errors.h"
 #include "agent/units/engine/job_queue.h"
 #include "agent/units/engine/messages.h"
@@ -349,7 +350,7 @@ void Manager::joinEnvironment()
 void Manager::limit(const Unit &unit)
 {
     if (!unit.controlGroup.isEmpty())
-        m_parts.driver->limitGroup(unit.id, unit.groupPath, unit.resources);
+        m_parts.driver->limitGroup(unit.id, unit.groupPath, effectiveResources(unit));
 }
 
 Result<void> Manager::setOptions(
@@ -365,6 +366,10 @@ Result<void> Manager::setOptions(
     }
     unit->stamp = m_parts.source->stamp(unit->id);
     limit(*unit);
+    for (const auto &other : m_registry->all()) { // a slice's units inherit some settings
+        if (unit->type == UnitType::Slice && other->groupPath.startsWith(unit->groupPath + u'/'))
+            limit(*other);
+    }
     changed(*unit);
     return {};
 }
@@ -529,15 +534,34 @@ void Manager::memoryRanOut(const QString &controlGroup)
     machineOf(*unit)->memoryRanOut(*unit);
 }
 
-void Manager::settingSkipped(const QString &name, const QString &warning)
+void Manager::settingSkipped(const QString &name, const QString &warning, Skipped kind)
 {
     Unit *unit = find(name);
     if (!unit)
         return;
-    if (std::exchange(unit->setupInvocationId, unit->invocationId) != unit->invocationId)
+    if (std::exchange(unit->setupInvocationId, unit->invocationId) != unit->invocationId) {
         unit->setupWarnings.clear();
+        unit->skippedProtections.clear();
+    }
     if (!unit->setupWarnings.contains(warning))
         unit->setupWarnings.append(warning);
+    if (kind == Skipped::Protection && !unit->skippedProtections.contains(warning))
+        unit->skippedProtections.append(warning);
+    changed(*unit);
+    m_parts.driver->wake(); // so that it is saved
+}
+
+QStringList Manager::unenforced(const Unit &unit) const
+{
+    if (isInactiveOrFailed(unit.active))
+        return {};
+    QStringList causes = m_parts.driver->unenforcedLimits(unit.groupPath);
+    if (unit.setupInvocationId == unit.invocationId)
+        causes += unit.skippedProtections;
+    if (unit.load == LoadState::BadSetting) // it started before its file was refused
+        causes += unit.refusals;
+    causes.removeDuplicates();
+    return causes;
 }
 
 void Manager::groupEmptied(const QString &controlGroup)

@@ -142,6 +142,8 @@ public:
     Result<void> setOptions(
         const QString &unit, const QList<unitfile::Option> &options, const QStringList &files);
     ResourceUse use(const Unit &unit) const;
+    /// The limits and protections that a running unit asks for and does not have, a sentence each.
+    QStringList unenforced(const Unit &unit) const;
     /// Descriptors that a service has left for its next start.
     quint32 storedFiles(const Unit &unit) const { return m_parts.driver->storedFiles(unit.id); }
     /// The first units are up: what holds for the machine's start alone holds no more.
@@ -187,7 +189,7 @@ public:
     void processEnded(qint32 pid, const ProcessEnd &end) override;
     void processNotified(qint32 pid, const QByteArray &message) override;
     void memoryRanOut(const QString &controlGroup) override;
-    void settingSkipped(const QString &name, const QString &warning) override;
+    void settingSkipped(const QString &name, const QString &warning, Skipped kind) override;
     void groupEmptied(const QString &controlGroup) override;
     void timerFired(const QString &timer) override;
     void pathChanged(const QString &unit, bool touched) override;

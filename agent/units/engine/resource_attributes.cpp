@@ -316,20 +316,14 @@ Attributes devicesLegacy(const ResourceSettings &r, const AttributeFacts &facts)
 {
     const Controller devices = Controller::Devices;
     const QString allow = QStringLiteral("devices.allow");
-    if (!limitsDevices(r))
+    const auto allowed = allowedDevices(r, facts);
+    if (!allowed)
         return {{devices, allow, "a"}};
-    QList<unitfile::DeviceRule> rules;
-    if (r.devicePolicy != DevicePolicy::Strict)
-        rules = usualDevices();
-    rules += r.devices;
     Attributes out{{devices, QStringLiteral("devices.deny"), "a"}};
-    for (const unitfile::DeviceRule &rule : std::as_const(rules)) {
-        const QList<DeviceMatch> matches = facts.devices(rule.device);
-        for (const DeviceMatch &match : matches)
-            out.append(
-                {devices, allow,
-                 (match.isBlock ? "b " : "c ") + match.numbers + ' ' + rule.access.toLatin1()});
-    }
+    for (const auto &[match, access] : *allowed)
+        out.append(
+            {devices, allow,
+             (match.isBlock ? "b " : "c ") + match.numbers + ' ' + access.toLatin1()});
     return out;
 }
 
@@ -362,6 +356,24 @@ bool needs(const ResourceSettings &r, Controller controller, bool unified)
 }
 
 } // namespace
+
+std::optional<QList<AllowedDevice>>
+allowedDevices(const ResourceSettings &resources, const AttributeFacts &facts)
+{
+    if (!limitsDevices(resources))
+        return std::nullopt;
+    QList<unitfile::DeviceRule> rules;
+    if (resources.devicePolicy != DevicePolicy::Strict)
+        rules = usualDevices();
+    rules += resources.devices;
+
+    QList<AllowedDevice> allowed;
+    for (const unitfile::DeviceRule &rule : std::as_const(rules)) {
+        for (const DeviceMatch &match : facts.devices(rule.device))
+            allowed.append({match, rule.access});
+    }
+    return allowed;
+}
 
 QString controllerName(Controller controller, bool unified)
 {
@@ -452,20 +464,13 @@ takenBack(const QList<GroupAttribute> &before, const QList<GroupAttribute> &now)
     return out;
 }
 
-QStringList unsupportedOptions(const ResourceSettings &r, bool unified)
+QStringList optionsNeedingV2(const ResourceSettings &r)
 {
     QStringList out;
     const auto add = [&out](bool isSaid, const char *name) {
         if (isSaid)
             out.append(QLatin1String(name));
     };
-    add(r.defaultMemoryMin > 0, "DefaultMemoryMin");
-    add(r.defaultMemoryLow > 0, "DefaultMemoryLow");
-    if (unified) {
-        add(r.devicePolicy != DevicePolicy::Auto, "DevicePolicy");
-        add(!r.devices.isEmpty(), "DeviceAllow");
-        return out;
-    }
     add(r.memoryMin > 0, "MemoryMin");
     add(r.memoryLow > 0, "MemoryLow");
     add(r.memoryHigh != kInfinity, "MemoryHigh");

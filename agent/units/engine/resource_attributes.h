@@ -55,7 +55,15 @@ QList<GroupAttribute> groupAttributes(
 QList<GroupAttribute>
 takenBack(const QList<GroupAttribute> &before, const QList<GroupAttribute> &now);
 
-/// Options that say something which this version of control groups cannot do.
-QStringList unsupportedOptions(const ResourceSettings &resources, bool unified);
+/// The options in use that cgroup v1 cannot enforce.
+QStringList optionsNeedingV2(const ResourceSettings &resources);
+
+struct AllowedDevice {
+    DeviceMatch match;
+    QString access; ///< of "rwm"
+};
+/// What DevicePolicy= and DeviceAllow= let a unit use. Nothing: every device.
+std::optional<QList<AllowedDevice>>
+allowedDevices(const ResourceSettings &resources, const AttributeFacts &facts);
 
 } // namespace qd::units

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/formats/unitfile/ip_prefix.h"
 #include "shared/formats/unitfile/resource_values.h"
 #include "shared/formats/unitfile/time_span.h"
 
@@ -34,6 +35,14 @@ struct MachineSizes {
 };
 
 enum class DevicePolicy { Auto, Closed, Strict };
+
+/// IPAddressAllow= and IPAddressDeny=. A packet passes if its peer is allowed, or is not denied.
+struct AddressFilter {
+    QList<unitfile::IpPrefix> allowed, denied;
+
+    bool passesAll() const { return denied.isEmpty(); }
+    bool operator==(const AddressFilter &) const = default;
+};
 
 struct ResourceSettings {
     bool cpuAccounting = false;
@@ -69,6 +78,7 @@ struct ResourceSettings {
     quint64 tasksMax = unitfile::kInfinity;
     DevicePolicy devicePolicy = DevicePolicy::Auto;
     QList<unitfile::DeviceRule> devices;
+    AddressFilter addresses;
     bool delegate = false;
     QStringList delegatedControllers;
     QStringList disabledControllers;

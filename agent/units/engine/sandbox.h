@@ -72,6 +72,8 @@ struct Sandbox {
     quint64 ambient = 0;
     int secureBits = 0; ///< SecureBits=, the kernel's flags
     SyscallRules syscalls;
+    QString appArmorProfile;
+    bool isAppArmorOptional = false; ///< "-" before the name
 
     bool operator==(const Sandbox &) const = default;
 };

@@ -255,6 +255,9 @@ void fields(Fields &f, Unit &unit)
     f("conditionResult", unit.conditionResult);
     f("assertResult", unit.assertResult);
     f("invocationId", unit.invocationId);
+    f("setupInvocationId", unit.setupInvocationId);
+    f("setupWarnings", unit.setupWarnings);
+    f("skippedProtections", unit.skippedProtections);
     f("controlGroup", unit.controlGroup);
     f("spawns", unit.spawns);
     f("startLimit", unit.startLimit);

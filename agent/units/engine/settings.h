@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/units/engine/process_traits.h"
+#include "agent/units/engine/resources.h"
 #include "agent/units/engine/sandbox.h"
 #include "agent/units/engine/types.h"
 #include "shared/formats/unitfile/calendar.h"
@@ -262,6 +263,8 @@ struct SocketSettings {
     bool writable = false;
     bool flushPending = false;
     bool removeOnStop = false;
+    AddressFilter addresses; ///< with those of its slices; set when it opens
+    QString controlGroup;    ///< to which the filter is attached
     QStringList symlinks;
     quint32 maxConnections = 64;
     quint32 maxConnectionsPerSource = 0; ///< 0 = any number

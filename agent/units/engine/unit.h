@@ -137,8 +137,10 @@ struct Unit {
     /// The options as read, drop-ins merged in order, specifiers not replaced.
     QList<unitfile::Option> options;
     QStringList problems; ///< of its files: "FILE:LINE: ..."
+    QStringList refusals; ///< the settings that must apply and cannot; see unitfile/support.h
     /// The settings that the machine could not apply in the run `setupInvocationId`.
     QStringList setupWarnings;
+    QStringList skippedProtections; ///< those of them that would have confined it
     QString setupInvocationId;
 
     UnitSettings settings;

@@ -5,6 +5,7 @@
 #include "shared/formats/unitfile/fleet_section.h"
 #include "shared/formats/unitfile/known_keys.h"
 #include "shared/formats/unitfile/legacy_docker.h"
+#include "shared/formats/unitfile/support.h"
 #include "shared/formats/unitfile/unit_name.h"
 #include "shared/os/text_file.h"
 
@@ -71,7 +72,9 @@ void warnOfOddities(
     for (const unitfile::Problem &problem : unitfile::checkFleetSection(name, file))
         warn(QStringLiteral("WARNING: ") + problem.message);
     const QByteArray text = unitfile::serialize(file);
-    QList<unitfile::Problem> problems = unitfile::check(name, text) + unitfile::checkSupport(text);
+    QList<unitfile::Problem> problems =
+        unitfile::check(name, text) +
+        unitfile::checkSupport(name, unitfile::parse(text), unitfile::Problem::Warning);
     problems.removeIf([](const auto &one) { return one.severity == unitfile::Problem::Error; });
     for (const unitfile::Problem &problem : problems + unitfile::checkLegacyDocker(file))
         warn(QStringLiteral("WARNING: Unit %1: %2").arg(name, problem.message));

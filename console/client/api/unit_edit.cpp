@@ -3,6 +3,7 @@
 
 #include "shared/formats/unitfile/check.h"
 #include "shared/formats/unitfile/legacy_docker.h"
+#include "shared/formats/unitfile/support.h"
 
 namespace qd::session {
 
@@ -18,7 +19,9 @@ checkEdit(const QString &unit, const QString &text, bool full, const QList<UnitT
     const QByteArray bytes = text.toUtf8();
     auto problems =
         full ? unitfile::check(unit, bytes) : unitfile::checkDropIn(unit, bytes, before);
-    problems += unitfile::checkSupport(bytes) + unitfile::checkLegacyDocker(unitfile::parse(bytes));
+    const unitfile::UnitFile file = unitfile::parse(bytes);
+    problems += unitfile::checkSupport(unit, file, unitfile::Problem::Warning) +
+                unitfile::checkLegacyDocker(file);
     QList<UnitDiagnostic> out;
     for (const unitfile::Problem &problem : std::as_const(problems))
         out.append(

@@ -3,9 +3,12 @@
 
 #include "console/client/kube/discovery.h"
 #include "console/client/session/calls.h"
+#include "shared/base/release.h"
 #include "shared/formats/kube/json.h"
 #include "shared/protocol/api/methods/automation_source.h"
 #include "shared/protocol/api/methods/store.h"
+#include "shared/protocol/api/methods/units.h"
+#include "shared/protocol/api/methods/versions.h"
 #include "shared/protocol/model/etcd_error.h"
 #include "shared/protocol/upgrade/check.h"
 #include "shared/protocol/upgrade/scripts.h"
@@ -48,6 +51,31 @@ Task<> addScriptFacts(session::Client &client, Facts *facts)
     co_return {};
 }
 
+/// Empty unless a node has the built-in unit engine of an earlier release.
+Task<QMap<QString, QString>> readUnitFiles(session::Client &client)
+{
+    QMap<QString, QString> files;
+    QD_CO_TRY_ASSIGN(nodes, co_await ask(client, api::kNodeVersions));
+    const auto hasOldEngine = [](const api::NodeVersions &node) {
+        return !node.unitEngine.startsWith(u"systemd") &&
+               releaseOf(node.unitEngine) < thisRelease();
+    };
+    if (std::ranges::none_of(nodes->items, hasOldEngine))
+        co_return files;
+
+    QHash<QString, QString> texts; // by hash, because instances share their template's
+    QD_CO_TRY_ASSIGN(units, co_await ask(client, api::kUnitList));
+    for (const Unit &unit : std::as_const(units->items)) {
+        if (!texts.contains(unit.hash)) {
+            const api::Name name{unit.name};
+            QD_CO_TRY_ASSIGN(source, co_await ask(client, api::kUnitCat, name));
+            texts.insert(unit.hash, source->text);
+        }
+        files.insert(unit.name, texts.value(unit.hash));
+    }
+    co_return files;
+}
+
 /// It asks the store, because the first request to the Kubernetes API would start Kubernetes.
 Task<QJsonObject> readSystemNamespace(session::Client &client)
 {
@@ -85,6 +113,8 @@ Task<Facts> readFacts(session::Client &client)
     QD_CO_TRY_ASSIGN(accepted, co_await readAccepted(client));
     facts.accepted = *accepted;
     QD_CO_TRY(co_await addScriptFacts(client, &facts));
+    QD_CO_TRY_ASSIGN(unitFiles, co_await readUnitFiles(client));
+    facts.unitFiles = *unitFiles;
     if (!system->isEmpty()) {
         const kubeclient::Client kubernetes(kubeclient::sessionTransport(client));
         QD_CO_TRY_ASSIGN(objects, co_await readObjects(kubernetes));

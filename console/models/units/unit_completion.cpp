@@ -272,7 +272,7 @@ QVariantMap optionAt(const QString &text, int cursor)
     if (!option)
         return out;
     out.insert(QStringLiteral("text"), option->text);
-    out.insert(QStringLiteral("ignored"), option->isIgnored);
+    out.insert(QStringLiteral("ignored"), option->support == unitfile::Support::Harmless);
     return out;
 }
 

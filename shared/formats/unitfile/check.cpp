@@ -277,30 +277,6 @@ std::optional<Problem> checkOption(const QString &unit, const Option &option)
     return problem(Problem::Warning, wrong);
 }
 
-std::optional<Problem> checkSupport(const Option &option)
-{
-    static const QStringList nothing = QStringLiteral("auto none continue 0").split(u' ');
-    const bool asksForNothing = option.value.isEmpty() || nothing.contains(option.value) ||
-                                parseBool(option.value) == std::optional(false);
-    const Directive *directive = directiveOf(option.section, option.name);
-    if (asksForNothing || !directive || !directive->isIgnored)
-        return std::nullopt;
-    return Problem{
-        option.line, Problem::Warning,
-        QStringLiteral("%1= is not supported, ignoring.").arg(option.name)};
-}
-
-QList<Problem> checkSupport(const QByteArray &text)
-{
-    QList<Problem> out;
-    const UnitFile file = parse(text);
-    for (const Option &option : file.options) {
-        if (const auto problem = checkSupport(option))
-            out.append(*problem);
-    }
-    return out;
-}
-
 namespace {
 
 /// `whole`: all options that make up the service.

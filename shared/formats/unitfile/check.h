@@ -12,11 +12,6 @@ namespace qd::unitfile {
 /// means that systemd refuses the unit; a Warning that it ignores the line.
 std::optional<Problem> checkOption(const QString &unit, const Option &option);
 
-/// That Quarterdeck's engine knows this option of systemd and does nothing about it. Nothing when
-/// it acts on it, or when the value asks for what is so anyway.
-std::optional<Problem> checkSupport(const Option &option);
-QList<Problem> checkSupport(const QByteArray &text);
-
 /// Everything wrong with `text` as the unit file of `name`, by line. Names of the unit, sections,
 /// options, values, commands, and what a service must have (S14, S16, S78).
 QList<Problem> check(const QString &name, const QByteArray &text);

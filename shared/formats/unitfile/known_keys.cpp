@@ -22,9 +22,10 @@ Directive readLine(const QString &line)
     const auto field = [&line](int from, int to) { return line.section(u'|', from, to).trimmed(); };
     Directive out;
     out.name = field(0, 0);
-    out.isIgnored = out.name.startsWith(u'!');
-    if (out.isIgnored)
+    if (out.name.startsWith(u'!') || out.name.startsWith(u'?')) {
+        out.support = out.name.startsWith(u'!') ? Support::Refused : Support::Harmless;
         out.name.remove(0, 1);
+    }
     out.kind = field(1, 1);
     out.values = field(2, 2).split(u' ', Qt::SkipEmptyParts);
     out.text = field(3, -1);

@@ -9,14 +9,21 @@
 /// for: the catalogue directives.txt, read.
 namespace qd::unitfile {
 
+/// What the unit engine does with an option.
+enum class Support {
+    Works,
+    Refused,  ///< not implemented, and it affects data, placement or confinement
+    Harmless, ///< not implemented, and ignored with a warning
+};
+
 struct Directive {
     QString section;
     QString name;
     /// Of value: BOOLEAN, SECONDS, COMMAND, UNITS, SIGNAL, STATUS ...; empty when any goes.
     QString kind;
-    QStringList values;     ///< words that an editor offers
-    QString text;           ///< what it is for, a line
-    bool isIgnored = false; ///< the unit engine reads it and does nothing about it
+    QStringList values; ///< words that an editor offers
+    QString text;       ///< what it is for, a line
+    Support support = Support::Works;
 };
 
 /// systemd's own; fleet's X-Fleet is somebody's own section to it.

@@ -2,6 +2,7 @@
 #include "shared/formats/unitfile/value_check.h"
 
 #include "shared/formats/unitfile/environment.h"
+#include "shared/formats/unitfile/ip_prefix.h"
 #include "shared/formats/unitfile/known_keys.h"
 #include "shared/formats/unitfile/process_flags.h"
 #include "shared/formats/unitfile/resource_values.h"
@@ -137,6 +138,10 @@ const QHash<QString, Grammar> &grammars()
           [](C c) { return c.matches("-?/[^:]*(:(/[^:]*)?(:(no)?rbind)?)?"); }}},
         {"DIRECTORIES", {Words, "a relative path without ..", isDirectoryWord}},
 
+        {"PREFIXES",
+         {Words, "an IP address or prefix, any, localhost, link-local or multicast",
+          [](C c) { return bool(parseIpPrefixes(c.text)); }}},
+
         {"VARIABLES",
          {Words, "a variable's name", [](C c) { return isAssignment(c.text + u'='); }}},
         {"LOGFIELDS",
@@ -225,12 +230,13 @@ const char *toleratedFlaw(const QString &kind, const QString &value)
 std::optional<ValueWarning> checkValue(const QString &unit, const Option &option)
 {
     const Directive *directive = directiveOf(option.section, option.name);
-    if (!directive || directive->isIgnored || option.value.isEmpty() ||
+    if (!directive || directive->support != Support::Works || option.value.isEmpty() ||
         option.section.startsWith(u"X-"))
         return std::nullopt;
-    const auto warning = [&](const char *format, const QString &detail, bool dropsLine) {
+    const auto warning = [&](const char *format, const QString &detail, bool dropsLine,
+                             bool isInvalid = false) {
         const QString message = QString::fromLatin1(format).arg(option.name, detail);
-        return ValueWarning{{option.line, Problem::Warning, message}, dropsLine};
+        return ValueWarning{{option.line, Problem::Warning, message}, dropsLine, isInvalid};
     };
 
     const auto grammar = grammars().constFind(directive->kind);
@@ -241,7 +247,7 @@ std::optional<ValueWarning> checkValue(const QString &unit, const Option &option
         return warning(
             "Failed to parse %1=, ignoring: %2",
             invalid.join(u' ') + " (expected " + expectation(*grammar, *directive) + u')',
-            grammar->shape == Grammar::Value);
+            grammar->shape == Grammar::Value, true);
 
     if (const char *flaw = toleratedFlaw(directive->kind, option.value))
         return warning("%1= %2, which systemd rejects.", flaw, false);

@@ -12,6 +12,7 @@ namespace qd::unitfile {
 struct ValueWarning {
     Problem problem;
     bool dropsLine = false; ///< otherwise the valid part of the value applies
+    bool isInvalid = false; ///< the line, or a part of it, does not apply
 };
 
 /// `unit` is the unit's or the template's name.

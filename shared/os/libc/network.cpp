@@ -20,12 +20,28 @@ void setOption(int socket, int level, int option, int value)
 
 std::optional<QString> canonicalAddress(IpVersion version, const QString &text)
 {
-    const int family = version == IpVersion::V4 ? AF_INET : AF_INET6;
-    in6_addr binary{};
-    char out[INET6_ADDRSTRLEN];
-    if (inet_pton(family, text.toUtf8().constData(), &binary) != 1)
+    const QByteArray bytes = addressBytes(text);
+    if (bytes.size() != (version == IpVersion::V4 ? 4 : 16))
         return std::nullopt;
-    return QString::fromLatin1(inet_ntop(family, &binary, out, sizeof out));
+    return addressText(bytes);
+}
+
+QByteArray addressBytes(const QString &text)
+{
+    const bool isV6 = text.contains(u':');
+    in6_addr binary{};
+    if (inet_pton(isV6 ? AF_INET6 : AF_INET, text.toUtf8().constData(), &binary) != 1)
+        return {};
+    return {reinterpret_cast<const char *>(&binary), isV6 ? 16 : 4};
+}
+
+QString addressText(const QByteArray &bytes)
+{
+    if (bytes.size() != 4 && bytes.size() != 16)
+        return {};
+    char out[INET6_ADDRSTRLEN];
+    const int family = bytes.size() == 4 ? AF_INET : AF_INET6;
+    return QString::fromLatin1(inet_ntop(family, bytes.constData(), out, sizeof out));
 }
 
 void setKeepAlive(int socket, int idleSeconds, int intervalSeconds, int probes)

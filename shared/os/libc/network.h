@@ -9,6 +9,10 @@ namespace qd::libc {
 enum class IpVersion { V4, V6 };
 /// The usual form of an address; nothing if inet_pton() rejects it.
 std::optional<QString> canonicalAddress(IpVersion version, const QString &text);
+/// The 4 or 16 bytes of an address of either version; empty if inet_pton() rejects it.
+QByteArray addressBytes(const QString &text);
+/// The reverse; empty for any other length.
+QString addressText(const QByteArray &bytes);
 
 // A socket that lacks one of these options works without it.
 void setKeepAlive(int socket, int idleSeconds, int intervalSeconds, int probes);

@@ -6,6 +6,7 @@
 #include "shared/formats/kube/published_ports.h"
 #include "shared/protocol/upgrade/applications.h"
 #include "shared/protocol/upgrade/migration.h"
+#include "shared/protocol/upgrade/units.h"
 
 #include <algorithm>
 
@@ -260,6 +261,8 @@ Findings check(const Facts &facts)
     Findings found = checkWorkloads(history, facts.objects) +
                      checkPortsAndRoutes(history, facts.objects) +
                      checkApplications(history, facts.objects) + checkScripts(facts);
+    for (const auto &[name, text] : facts.unitFiles.asKeyValueRange())
+        found += checkUnitFile(name, text);
     found.removeIf([&facts](const Finding &each) { return facts.accepted.contains(each.id()); });
     std::ranges::stable_sort(found, {}, &Finding::id);
     return found;

@@ -27,6 +27,8 @@ struct Facts {
     QMap<QString, QStringList> scriptAdditions; ///< qtAdditionsIn(), by the name of the automation
     QSet<QString> accepted;
     QMap<QString, QStringList> unconsentedCalls = {}; ///< unconsentedCallsIn(), likewise
+    /// The cluster's unit files by name, while a node has the previous release's unit engine.
+    QMap<QString, QString> unitFiles = {};
 };
 
 /// False once the migration has ended. A cluster without `system` has no record of that.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/health/engine/node_rules.h"
 
+#include "shared/protocol/health/wording.h"
+
 #include <QSet>
 #include <map>
 #include <set>
@@ -108,6 +110,23 @@ Problems versionProblems(const api::NodeVersions &versions, const Subject &node)
     if (versions.isAgentOutdated())
         add("node.oldAgent", versions.agent);
     return problems;
+}
+
+Problems limitProblems(const QMultiMap<QString, QString> &workloads, const Subject &node)
+{
+    constexpr qsizetype kMaxCauses = 5;
+    const QStringList causes = workloads.uniqueKeys();
+    if (causes.isEmpty())
+        return {};
+    QStringList facts;
+    for (const QString &cause : causes.mid(0, kMaxCauses)) {
+        QStringList names = workloads.values(cause);
+        names.sort();
+        facts += shortList(names) + ": " + (cause.endsWith(u'.') ? cause.chopped(1) : cause);
+    }
+    if (causes.size() > kMaxCauses)
+        facts += QStringLiteral("%1 more").arg(causes.size() - kMaxCauses);
+    return {problemOf("node.limits", Severity::Warning, node, joinFacts(facts))};
 }
 
 Problems networkProblems(const network::NodeStatus &status, const Subject &node)

@@ -16,6 +16,8 @@ QStringList neighboursOf(const QString &own, QStringList subnets);
 
 /// Programs that a restart would replace with the installed version.
 Problems versionProblems(const api::NodeVersions &versions, const Subject &node);
+/// `workloads` has the names of those that lack a limit or a protection, by the cause.
+Problems limitProblems(const QMultiMap<QString, QString> &workloads, const Subject &node);
 /// What the firewall, the Service proxy and the DNS server report.
 Problems networkProblems(const network::NodeStatus &status, const Subject &node);
 

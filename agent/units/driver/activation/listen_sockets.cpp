@@ -50,10 +50,10 @@ ListenSockets::~ListenSockets()
     }
 }
 
-Result<void> ListenSockets::open()
+Result<void> ListenSockets::open(int cgroup)
 {
     for (const ListenLine &line : std::as_const(m_socket.lines)) {
-        const auto file = openListenLine(line, m_socket);
+        const auto file = openListenLine(line, m_socket, cgroup);
         if (!file) {
             close();
             return fail(file.error());

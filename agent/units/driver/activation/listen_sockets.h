@@ -19,8 +19,8 @@ public:
     explicit ListenSockets(const SocketSettings &socket, QObject *parent = nullptr);
     ~ListenSockets() override;
 
-    /// Opens all of it, or nothing. Error: code::io.
-    Result<void> open();
+    /// Opens all of it, or nothing. `cgroup` is as for openListenLine(). Error: code::io.
+    Result<void> open(int cgroup = -1);
     /// What an engine before this one has opened, in the order of the lines.
     void takeOver(const std::vector<int> &files);
     /// What a line listens on, as its file says it; empty when there is no such line.

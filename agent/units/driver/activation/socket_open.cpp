@@ -17,9 +17,12 @@
 #include <net/if.h>
 #include <netinet/in.h>
 #include <poll.h>
+#include <sched.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/un.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 namespace qd::units {
@@ -137,15 +140,38 @@ bool bindFile(int file, const Bound &bound, const ListenLine &line, const Socket
            bind(file, address, bound.size) == 0;
 }
 
-Result<int> openSocket(const ListenLine &wanted, const SocketSettings &settings)
+/// Replaces a new socket with one of the same kind in another cgroup. A socket belongs to the
+/// cgroup of its creator, so a child that shares our descriptors creates it there. False, with
+/// errno, on failure.
+bool recreateInCgroup(int file, int cgroup, int family, int type, int protocol)
+{
+    // Without an exit signal, the driver's reaper never sees this child.
+    const long child = syscall(SYS_clone, CLONE_FILES, nullptr, nullptr, nullptr, nullptr);
+    if (child == 0) {
+        const int created = write(cgroup, "0", 1) == 1 ? socket(family, type, protocol) : -1;
+        const int error = created >= 0 && dup3(created, file, O_CLOEXEC) >= 0 ? 0 : errno;
+        close(created);
+        _exit(error);
+    }
+    int status = 0;
+    if (child < 0 || TEMP_FAILURE_RETRY(waitpid(pid_t(child), &status, __WALL)) < 0)
+        return false;
+    errno = WIFEXITED(status) ? WEXITSTATUS(status) : EINTR;
+    return errno == 0;
+}
+
+Result<int> openSocket(const ListenLine &wanted, const SocketSettings &settings, int cgroup)
 {
     const ListenLine line = reachable(wanted, settings.protocol);
     const Bound bound = addressOf(line.address);
-    const int file = socket(
-        bound.storage.ss_family, typeOf(line.kind) | SOCK_CLOEXEC | SOCK_NONBLOCK,
-        line.address.isIp() ? settings.protocol : 0);
+    const int family = bound.storage.ss_family;
+    const int type = typeOf(line.kind) | SOCK_CLOEXEC | SOCK_NONBLOCK;
+    const int file = socket(family, type, line.address.isIp() ? settings.protocol : 0);
     if (file < 0)
         return errnoFailure();
+    if (cgroup >= 0 && line.address.isIp() &&
+        !recreateInCgroup(file, cgroup, family, type, settings.protocol))
+        return failClosing(file);
     setBindOptions(file, line, settings);
     if (!bindFile(file, bound, line, settings) ||
         (line.takesConnections() && listen(file, int(settings.backlog)) != 0))
@@ -249,13 +275,13 @@ bool takeOne(int file, const ListenLine &line)
 
 } // namespace
 
-Result<int> openListenLine(const ListenLine &line, const SocketSettings &socket)
+Result<int> openListenLine(const ListenLine &line, const SocketSettings &socket, int cgroup)
 {
     switch (line.kind) {
     case ListenKind::Stream:
     case ListenKind::Datagram:
     case ListenKind::SequentialPacket:
-        return openSocket(line, socket);
+        return openSocket(line, socket, cgroup);
     case ListenKind::Netlink:
         return openNetlink(line);
     case ListenKind::Fifo:

@@ -7,7 +7,8 @@
 namespace qd::units {
 
 /// Opens what one line of [Socket] says; the caller closes it. Error: code::io, the system's words.
-Result<int> openListenLine(const ListenLine &line, const SocketSettings &socket);
+/// Unless it is -1, `cgroup` is the open cgroup.procs of the cgroup to which an IP socket belongs.
+Result<int> openListenLine(const ListenLine &line, const SocketSettings &socket, int cgroup);
 /// Removes the file, or the queue, that the line has made.
 void removeListenLine(const ListenLine &line);
 /// Throws away what waits: messages, bytes, connections.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/driver/cgroups/resource_groups.h"
 
+#include "agent/units/driver/cgroups/bpf_filters.h"
 #include "agent/units/driver/cgroups/device_numbers.h"
 #include "shared/base/log.h"
 
@@ -134,10 +135,12 @@ QMap<QString, GroupPlace> findControllers(const QByteArray &cgroups, const QByte
 }
 
 ResourceGroups::ResourceGroups(
-    QMap<Controller, ControllerPlace> places, QStringList ownFolders, Members members)
+    QMap<Controller, ControllerPlace> places, QStringList ownFolders, Members members,
+    QString unifiedFolder)
     : m_places(std::move(places))
     , m_ownFolders(std::move(ownFolders))
     , m_members(std::move(members))
+    , m_unifiedFolder(std::move(unifiedFolder))
     , m_memory(unifiedMemory(m_places))
 {
     for (const QString &folder : legacyFolders())
@@ -289,6 +292,7 @@ QStringList ResourceGroups::limit(const QString &group, const ResourceSettings &
     const QString parent = parentOf(group);
     const QString &above = parent.isEmpty() ? group : parent;
     QList<GroupAttribute> now;
+    QList<GroupAttribute> unlimited; // a kernel that lacks one of these files loses nothing
     QSet<Controller> failed;
     for (const bool unified : {false, true}) {
         facts.unified = unified;
@@ -307,6 +311,7 @@ QStringList ResourceGroups::limit(const QString &group, const ResourceSettings &
                 failed.insert(it.key());
         }
         now += groupAttributes(resources, made, facts);
+        unlimited += groupAttributes({}, made, facts);
     }
     const auto isAsked = [&](Controller controller) {
         const bool unified = m_places.value(controller).unified;
@@ -314,33 +319,51 @@ QStringList ResourceGroups::limit(const QString &group, const ResourceSettings &
     };
     for (const GroupAttribute &attribute : takenBack(before, now))
         write(group, attribute, true, complaints);
+    const QStringList reported = m_unenforced.take(group);
     for (const GroupAttribute &attribute : std::as_const(now)) {
-        if (!before.contains(attribute) || attribute.controller == Controller::Devices)
-            write(group, attribute, isAsked(attribute.controller), complaints);
+        if (!before.contains(attribute) || !reported.isEmpty() ||
+            attribute.controller == Controller::Devices)
+            write(
+                group, attribute, isAsked(attribute.controller) && !unlimited.contains(attribute),
+                complaints);
     }
     m_written.insert(group, now);
     watchMemory(group, now);
     // Where a controller is in neither hierarchy, it is named as the kernel's of today.
     for (const Controller controller : neededControllers(asked, false)) {
-        if (!m_places.contains(controller) || failed.contains(controller))
+        if (m_places.contains(controller) ? failed.contains(controller)
+                                          : controller != Controller::Devices) // see filter()
             complaints.append(
                 QStringLiteral("Controller '%1' is not available here, its limits have no effect.")
                     .arg(controllerName(controller, false)));
     }
-    const bool unified = !m_places.isEmpty() && m_places.first().unified;
-    for (const QString &option : unsupportedOptions(resources, unified))
-        complaints.append(
-            QStringLiteral("%1= has no effect with cgroup v%2.").arg(option).arg(unified ? 2 : 1));
-    return notYetSaid(group, std::move(complaints));
+    if (m_places.isEmpty() || !m_places.first().unified) {
+        for (const QString &option : optionsNeedingV2(resources))
+            complaints.append(option + "= has no effect with cgroup v1.");
+    }
+    complaints += filter(group, resources, facts);
+
+    if (!complaints.isEmpty())
+        m_unenforced.insert(group, complaints);
+    complaints.removeIf([&reported](const QString &text) { return reported.contains(text); });
+    return complaints;
 }
 
-QStringList ResourceGroups::notYetSaid(const QString &group, QStringList complaints)
+/// Applies the limits that need BPF programs, and returns what cannot be done.
+QStringList ResourceGroups::filter(
+    const QString &group, const ResourceSettings &resources, const AttributeFacts &facts)
 {
-    complaints.removeIf([&](const QString &text) {
-        const bool isKnown = m_said[group].contains(text);
-        m_said[group].insert(text);
-        return isKnown;
-    });
+    const bool hasController = m_places.contains(Controller::Devices); // of cgroup v1
+    const auto devices = hasController ? std::nullopt : allowedDevices(resources, facts);
+    const QString directory = m_unifiedFolder.isEmpty() ? QString() : m_unifiedFolder + group;
+    if (!directory.isEmpty() && (devices || !resources.addresses.passesAll()))
+        QDir().mkpath(directory); // a failure shows in the next step
+
+    QStringList complaints;
+    if (const auto done = filterAddresses(directory, resources.addresses); !done)
+        complaints += "IPAddressDeny= is not enforced: " + done.error().text();
+    if (const auto done = filterDevices(directory, devices); !done)
+        complaints += "DevicePolicy= and DeviceAllow= are not enforced: " + done.error().text();
     return complaints;
 }
 
@@ -377,7 +400,7 @@ void ResourceGroups::release(const QString &group)
     if (group.isEmpty())
         return;
     m_known.remove(group);
-    m_said.remove(group);
+    m_unenforced.remove(group);
     m_written.remove(group);
     m_ended.remove(group);
     m_memory.remove(m_places.value(Controller::Memory).folder + group);
@@ -506,7 +529,8 @@ std::unique_ptr<ResourceGroups> openResourceGroups(
             places.insert(controller, {true, QStringLiteral("cpu"), unifiedFolder});
         }
     }
-    return std::make_unique<ResourceGroups>(std::move(places), own, std::move(members));
+    return std::make_unique<ResourceGroups>(
+        std::move(places), own, std::move(members), unifiedFolder);
 }
 
 MachineSizes machineSizes()

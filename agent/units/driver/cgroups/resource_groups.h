@@ -37,7 +37,8 @@ public:
     using Members = std::function<QList<qint32>(const QString &group)>;
 
     ResourceGroups(
-        QMap<Controller, ControllerPlace> places, QStringList ownFolders, Members members);
+        QMap<Controller, ControllerPlace> places, QStringList ownFolders, Members members,
+        QString unifiedFolder = {});
     ~ResourceGroups();
     ResourceGroups(const ResourceGroups &) = delete;
     ResourceGroups &operator=(const ResourceGroups &) = delete;
@@ -45,6 +46,8 @@ public:
     /// Makes a group where it is needed, and limits it. Gives what cannot be done, a sentence each;
     /// the same one only once.
     QStringList limit(const QString &group, const ResourceSettings &resources);
+    /// All that the last limit() could not do.
+    QStringList unenforced(const QString &group) const { return m_unenforced.value(group); }
     /// Files that a process writes itself to, or is written to, so that it is limited; the caller
     /// closes them. A group's share of the processors has no realtime in it
     /// (CONFIG_RT_GROUP_SCHED): who is to have that stays out of there.
@@ -79,16 +82,18 @@ private:
         const QString &group, const GroupAttribute &attribute, bool isAsked,
         QStringList &complaints);
     QStringList legacyFolders() const;
-    QStringList notYetSaid(const QString &group, QStringList complaints);
+    QStringList
+    filter(const QString &group, const ResourceSettings &resources, const AttributeFacts &facts);
 
     QMap<Controller, ControllerPlace> m_places;
     QStringList m_ownFolders; ///< made for this engine alone
     Members m_members;
+    QString m_unifiedFolder; ///< empty without cgroup v2
     QHash<QString, QList<GroupAttribute>> m_written;
-    QSet<QString> m_known;                ///< groups of units, not of slices
-    QHash<QString, QSet<QString>> m_said; ///< complaints, by group
-    QHash<QString, quint64> m_ended;      ///< processes, for want of memory, by group
-    QHash<QString, quint64> m_noted;      ///< of it
+    QSet<QString> m_known;                    ///< groups of units, not of slices
+    QHash<QString, QStringList> m_unenforced; ///< by group
+    QHash<QString, quint64> m_ended;          ///< processes, for want of memory, by group
+    QHash<QString, quint64> m_noted;          ///< of it
     Notes m_notes;
     CpuSets m_sets; ///< of version 1
     MemoryWatch m_memory;

@@ -114,7 +114,7 @@ void tellKernel(
     if (file < 0 || (!isWritten && errno != EACCES))
         giveUp(plan, status);
     if (!isWritten)
-        reportSkipped(plan.reportFile, setting);
+        reportSkipped(plan.reportFile, setting, Skipped::Setting);
     close(file);
 }
 
@@ -133,7 +133,7 @@ void setResources(const ChildPlan &plan)
         if (errno != EPERM || getrlimit(__rlimit_resource_t(limit.resource), &now) != 0)
             giveUp(plan, kLimits);
         if (value.rlim_max != RLIM_INFINITY) // which asks for as much as there is
-            reportSkipped(plan.reportFile, limit.setting.constData());
+            reportSkipped(plan.reportFile, limit.setting.constData(), Skipped::Setting);
         value.rlim_max = value.rlim_max < now.rlim_max ? value.rlim_max : now.rlim_max;
         value.rlim_cur = value.rlim_cur < value.rlim_max ? value.rlim_cur : value.rlim_max;
         if (setrlimit(__rlimit_resource_t(limit.resource), &value) != 0)
@@ -217,11 +217,11 @@ void writePid(char *where)
 
 } // namespace
 
-void reportSkipped(int reportFile, const char *setting)
+void reportSkipped(int reportFile, const char *setting, Skipped kind)
 {
     if (*setting == '\0')
         return;
-    ChildReport report{0, errno};
+    ChildReport report{.error = errno, .kind = kind};
     strncpy(report.setting, setting, sizeof report.setting - 1);
     const auto before = signal(SIGPIPE, SIG_IGN); // the engine may have been restarted
     (void)!write(reportFile, &report, sizeof report);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/units/driver/exec/confinement.h"
+#include "agent/units/engine/driver.h"
 #include "agent/units/engine/process_traits.h"
 
 #include <QByteArray>
@@ -83,8 +84,9 @@ struct ChildPlan {
     QByteArray folder;
     bool folderMayBeMissing = false;
     Confinement confinement;
-    int refusal = 0;      ///< exit status for what is known to be wrong already
-    QStringList warnings; ///< for the engine: the settings that the plan leaves out
+    int refusal = 0;                ///< exit status for what is known to be wrong already
+    QStringList warnings;           ///< for the engine: the settings that the plan leaves out
+    QStringList skippedProtections; ///< likewise, those that would confine the process
     int reportFile = -1;
     /// What it tells the keeper of descriptors, with a descriptor of itself; -1 = nothing.
     int keeper = -1;
@@ -102,10 +104,11 @@ struct ChildReport {
     int status = 0;         ///< one of exit_status.h; 0: it continues without `setting`
     int error = 0;          ///< errno
     char setting[248] = {}; ///< "ProtectHome="
+    Skipped kind = Skipped::Setting;
 };
 
 /// Reports a setting that failed with errno, unless it is empty. Async-signal-safe.
-void reportSkipped(int reportFile, const char *setting);
+void reportSkipped(int reportFile, const char *setting, Skipped kind);
 
 /// Runs in the new process. Only async-signal-safe calls in here.
 [[noreturn]] void runChild(ChildPlan &plan);

@@ -108,7 +108,7 @@ int makeOwnMounts(const MountPlan &plan, int reportFile)
     if (unshare(CLONE_NEWNS) != 0) {
         if (!isForbidden() || plan.insists)
             return kNamespace;
-        reportSkipped(reportFile, plan.settings.constData());
+        reportSkipped(reportFile, plan.settings.constData(), Skipped::Protection);
         return 0;
     }
     // Nothing of what follows is seen outside.
@@ -122,7 +122,7 @@ int makeOwnMounts(const MountPlan &plan, int reportFile)
             return kNamespace;
         if (!hadNoTarget(step) && strcmp(reported, step.setting.constData()) != 0) {
             reported = step.setting.constData();
-            reportSkipped(reportFile, reported);
+            reportSkipped(reportFile, reported, Skipped::Protection);
         }
     }
     return mount(nullptr, "/", nullptr, MS_REC | plan.propagation, nullptr) == 0 ? 0 : kNamespace;
@@ -255,10 +255,25 @@ int installFilters(const std::vector<SyscallProgram> &filters)
     return 0;
 }
 
+/// The kernel changes the profile at the next execve().
+bool requestAppArmorProfile(const QByteArray &request)
+{
+    int file = open("/proc/self/attr/apparmor/exec", O_WRONLY | O_CLOEXEC);
+    if (file < 0 && errno == ENOENT) // before Linux 5.8
+        file = open("/proc/self/attr/exec", O_WRONLY | O_CLOEXEC);
+    return file >= 0 && write(file, request.constData(), size_t(request.size())) >= 0 &&
+           close(file) == 0;
+}
+
 } // namespace
 
 int confineBefore(const Confinement &confinement)
 {
+    // First, because the sandbox may hide /proc.
+    if (!confinement.appArmorRequest.isEmpty() &&
+        !requestAppArmorProfile(confinement.appArmorRequest) && !confinement.isAppArmorOptional)
+        return kAppArmor;
+
     int wrong = 0;
     if (confinement.network >= 0 && setns(confinement.network, CLONE_NEWNET) != 0)
         wrong = kNetwork;
@@ -269,7 +284,7 @@ int confineBefore(const Confinement &confinement)
     if (wrong == 0 && confinement.ownHostname && unshare(CLONE_NEWUTS) != 0) {
         if (!isForbidden())
             return kNamespace;
-        reportSkipped(confinement.reportFile, "ProtectHostname=");
+        reportSkipped(confinement.reportFile, "ProtectHostname=", Skipped::Protection);
     }
     if (wrong == 0 && confinement.bounding != kAllCapabilities)
         wrong = dropFromBounding(confinement.bounding);

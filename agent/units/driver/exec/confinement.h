@@ -23,6 +23,8 @@ struct Confinement {
     int secureBits = 0; ///< the kernel's flags
     bool noNewPrivileges = false;
     std::vector<SyscallProgram> filters;
+    QByteArray appArmorRequest; ///< "exec PROFILE"; empty: none
+    bool isAppArmorOptional = false;
     int reportFile = -1; ///< for reportSkipped()
 };
 

@@ -4,6 +4,7 @@
 #include "agent/units/driver/exit_status.h"
 #include "agent/units/engine/own_folders.h"
 
+#include "shared/os/files.h"
 #include "shared/os/mounts.h"
 #include "shared/os/proc.h"
 #include <QFile>
@@ -162,11 +163,23 @@ int planSpace(
     const bool isForgiven =
         path.isEmpty() && (errno == EPERM || errno == EACCES || errno == EINVAL);
     if (file < 0 && isForgiven)
-        plan.warnings.append(
+        plan.skippedProtections.append(
             skippedWarning(kind == CLONE_NEWNET ? "PrivateNetwork=" : "PrivateIPC=", errno));
     if (file < 0 && !isForgiven)
         plan.refuse(kind == CLONE_NEWNET ? exit_status::kNetwork : exit_status::kNamespace);
     return file;
+}
+
+/// As in systemd, a unit runs without its profile on a kernel without AppArmor.
+void planAppArmor(ChildPlan &plan, const Sandbox &sandbox)
+{
+    if (sandbox.appArmorProfile.isEmpty())
+        return;
+    plan.confinement.isAppArmorOptional = sandbox.isAppArmorOptional;
+    if (readOrEmpty("/sys/module/apparmor/parameters/enabled").startsWith('Y'))
+        plan.confinement.appArmorRequest = "exec " + sandbox.appArmorProfile.toUtf8();
+    else if (!sandbox.isAppArmorOptional)
+        plan.skippedProtections.append(skippedWarning("AppArmorProfile=", EOPNOTSUPP));
 }
 
 /// Whether this process has CAP_SYS_ADMIN: root of a container may not.
@@ -203,6 +216,7 @@ void planConfinement(ChildPlan &plan, const SpawnRequest &request, const Confine
         out.network = planSpace(plan, parts.spaces, beginner, sandbox.networkPath, CLONE_NEWNET);
     if (hasIpc)
         out.ipc = planSpace(plan, parts.spaces, beginner, sandbox.ipcPath, CLONE_NEWIPC);
+    planAppArmor(plan, sandbox);
     out.ownHostname = sandbox.protectHostname;
     out.ownUsers = sandbox.privateUsers;
     out.uid = plan.uid.value_or(geteuid());

@@ -11,6 +11,7 @@
 #include "agent/units/engine/own_folders.h"
 #include "shared/formats/unitfile/check.h"
 #include "shared/formats/unitfile/known_keys.h"
+#include "shared/formats/unitfile/support.h"
 #include "shared/formats/unitfile/unit_name.h"
 #include "shared/formats/unitfile/value_check.h"
 
@@ -139,12 +140,14 @@ void applyOptions(Loading &loading, const QStringList &paths)
     }
 }
 
-/// Options of systemd that have no effect here: nobody should believe that they had.
-void noteUnsupported(Loading &loading, const QStringList &paths)
+void judgeUnapplied(Loading &loading, const QStringList &paths)
 {
-    for (const Option &option : std::as_const(loading.unit.options)) {
-        if (const auto problem = unitfile::checkSupport(option))
-            note(loading, paths.value(option.file), *problem);
+    Unit &unit = loading.unit;
+    for (const auto &[option, refusesUnit, message] :
+         unitfile::unappliedOptions(unit.id, unit.options)) {
+        note(loading, paths.value(option.file), {option.line, Problem::Warning, message});
+        if (refusesUnit)
+            unit.refusals.append(message);
     }
 }
 
@@ -476,6 +479,7 @@ Settings takeSettings(Unit &unit, const MachineSizes &sizes, const UnitDefaults 
     setTimes(unit, defaults);
     unit.options.clear();
     unit.problems.clear();
+    unit.refusals.clear();
     unit.loadError = {};
     unit.dropInPaths.clear();
     return before;
@@ -651,7 +655,7 @@ Loaded loadUnit(
         readFiles(loading, found);
         adoptUser(loading, machine);
         applyOptions(loading, paths);
-        noteUnsupported(loading, paths);
+        judgeUnapplied(loading, paths);
         finishType(loading, machine, inUse, defaults);
     }
     for (const QString &name : found.wants)
@@ -660,6 +664,11 @@ Loaded loadUnit(
         loading.out.dependencies.append({Dependency::Requires, name});
     if (!loading.unreadable.isEmpty())
         refuseUnreadable(unit, loading.unreadable);
+    else if (!unit.refusals.isEmpty())
+        refuse(
+            unit, LoadState::BadSetting, error::badSetting,
+            QStringLiteral("Unit %1 has a bad unit file setting: %2")
+                .arg(unit.id, unit.refusals.first()));
     else if (!loading.wrong.isEmpty())
         refuse(
             unit, LoadState::BadSetting, error::badSetting,

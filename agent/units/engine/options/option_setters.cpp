@@ -422,6 +422,17 @@ void addOomPolicy(Setters &s, const QString &section)
     });
 }
 
+Setter prefixSetter(QList<unitfile::IpPrefix> AddressFilter::*member)
+{
+    return [member](Loading &l, const QString &value) {
+        QList<unitfile::IpPrefix> &prefixes = l.unit.resources.addresses.*member;
+        if (value.isEmpty())
+            prefixes.clear();
+        for (const QString &word : words(l, value))
+            prefixes += unitfile::parseIpPrefixes(word).value_or(QList<unitfile::IpPrefix>());
+    };
+}
+
 void addResourceSetters(Setters &s, const QString &section)
 {
     QStringList names{
@@ -436,6 +447,8 @@ void addResourceSetters(Setters &s, const QString &section)
                 l.unit.type == UnitType::Slice);
         });
     }
+    s.insert(section + "IPAddressAllow", prefixSetter(&AddressFilter::allowed));
+    s.insert(section + "IPAddressDeny", prefixSetter(&AddressFilter::denied));
 }
 
 void addExecSetters(Setters &s, const QString &section)

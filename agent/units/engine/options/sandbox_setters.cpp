@@ -160,7 +160,10 @@ void addSandboxSetters(Setters &all, const QString &section)
         add(name, boolean([member](Loading &l) -> bool & { return l.unit.exec.sandbox.*member; }));
     };
     flag("NoNewPrivileges", &Sandbox::noNewPrivileges);
-    flag("PrivateTmp", &Sandbox::privateTmp);
+    add("PrivateTmp", [](Loading &l, const QString &value) { // "disconnected" is of systemd 257
+        bool &isPrivate = l.unit.exec.sandbox.privateTmp;
+        isPrivate = value == u"disconnected" || unitfile::parseBool(value).value_or(isPrivate);
+    });
     flag("PrivateDevices", &Sandbox::privateDevices);
     flag("PrivateNetwork", &Sandbox::privateNetwork);
     flag("PrivateIPC", &Sandbox::privateIpc);
@@ -199,6 +202,11 @@ void addSandboxSetters(Setters &all, const QString &section)
     add("BindReadOnlyPaths", binds(true));
     add("TemporaryFileSystem", addMemory);
     addSyscallSetters(add);
+    add("AppArmorProfile", [](Loading &l, const QString &value) {
+        Sandbox &sandbox = l.unit.exec.sandbox;
+        sandbox.isAppArmorOptional = value.startsWith(u'-');
+        sandbox.appArmorProfile = expanded(l, value.mid(sandbox.isAppArmorOptional ? 1 : 0));
+    });
     add("CapabilityBoundingSet", [](Loading &l, const QString &value) {
         quint64 &set = l.unit.exec.sandbox.capabilities;
         set = addedCapabilities(set, ~quint64(0), value);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/engine/unit_types/plain_machine.h"
 
+#include "agent/units/engine/effective_resources.h"
+
 namespace qd::units {
 
 StartAnswer PlainMachine::start(Unit &unit)
@@ -31,7 +33,7 @@ void PlainMachine::followGroup(Unit &unit)
 {
     unit.controlGroup = unit.active == ActiveState::Active ? unit.groupPath : QString();
     if (unit.active == ActiveState::Active)
-        m_driver->limitGroup(unit.id, unit.controlGroup, unit.resources);
+        m_driver->limitGroup(unit.id, unit.controlGroup, effectiveResources(unit));
     else if (!unit.groupPath.isEmpty())
         m_driver->releaseGroup(unit.groupPath);
 }

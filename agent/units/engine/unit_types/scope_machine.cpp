@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/engine/unit_types/scope_machine.h"
 
+#include "agent/units/engine/effective_resources.h"
 #include "agent/units/engine/messages.h"
 #include "agent/units/engine/unit_types/service_rules.h"
 
@@ -47,7 +48,7 @@ StartAnswer ScopeMachine::start(Unit &unit)
     unit.result = Outcome::Success;
     const QList<qint32> pids = std::exchange(unit.scoped.pids, {});
     unit.controlGroup = unit.groupPath;
-    m_parts.driver->limitGroup(unit.id, unit.controlGroup, unit.resources);
+    m_parts.driver->limitGroup(unit.id, unit.controlGroup, effectiveResources(unit));
     const auto taken = m_parts.driver->adoptProcesses(unit.controlGroup, pids, unit.invocationId);
     if (!taken) {
         m_core->say(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/engine/unit_types/socket_machine.h"
 
+#include "agent/units/engine/effective_resources.h"
 #include "agent/units/engine/triggering.h"
 #include "shared/formats/unitfile/unit_name.h"
 
@@ -68,6 +69,17 @@ bool isOver(const Unit &service)
     const ServiceState state = service.run.state;
     return state == ServiceState::Failed || state == ServiceState::AutoRestart ||
            (state == ServiceState::Dead && service.job == 0);
+}
+
+/// A socket with an address filter is created in the unit's cgroup, which the unit then has to
+/// release.
+SocketSettings filteredSocket(Unit &unit)
+{
+    SocketSettings socket = unit.socket;
+    socket.addresses = effectiveResources(unit).addresses;
+    if (!socket.addresses.passesAll())
+        socket.controlGroup = unit.controlGroup = unit.groupPath;
+    return socket;
 }
 
 } // namespace
@@ -147,7 +159,7 @@ void SocketMachine::enterStartPre(Unit &unit)
 
 void SocketMachine::enterStartChown(Unit &unit)
 {
-    const auto open = m_parts.driver->openSockets(unit.id, unit.socket);
+    const auto open = m_parts.driver->openSockets(unit.id, filteredSocket(unit));
     if (!open) {
         say(unit, kWarning, QStringLiteral("Failed to listen on sockets: ") + open.error().message);
         return enterStopPre(unit, Outcome::Resources);
@@ -495,7 +507,7 @@ void SocketMachine::goOn(Unit &unit)
         m_parts.driver->takeOverConnection(connection.id);
     if (!isOpen(unit.listening.state))
         return;
-    const auto open = m_parts.driver->takeOverSockets(unit.id, unit.socket);
+    const auto open = m_parts.driver->takeOverSockets(unit.id, filteredSocket(unit));
     if (!open) {
         say(unit, kWarning, QStringLiteral("Failed to listen on sockets: ") + open.error().message);
         return enterStopPre(unit, Outcome::Resources);

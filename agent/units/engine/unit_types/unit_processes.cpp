@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/engine/unit_types/unit_processes.h"
 
+#include "agent/units/engine/effective_resources.h"
 #include "agent/units/engine/messages.h"
 #include "agent/units/engine/own_folders.h"
 #include "shared/formats/unitfile/environment.h"
@@ -30,7 +31,7 @@ std::optional<qint32> UnitProcesses::spawn(
     if (!request.outsideOf.isEmpty())
         request.exec.rootDirectory.clear();
     request.joins = unit.dependencyNames(Dependency::JoinsNamespaceOf);
-    request.resources = unit.resources;
+    request.resources = effectiveResources(unit);
     request.environment = *m_parts.environment +
                           QStringList{QStringLiteral("INVOCATION_ID=") + unit.invocationId} +
                           folderVariables(unit.exec) + request.environment;

@@ -25,11 +25,12 @@ private Q_SLOTS:
         QStringList wrong;
         for (const QString &section : unitfile::allSections()) {
             for (const QString &name : unitfile::knownOptions(section)) {
-                if (unitfile::directiveOf(section, name)->isIgnored == hasEffect(section, name))
+                const auto support = unitfile::directiveOf(section, name)->support;
+                if ((support == unitfile::Support::Works) != hasEffect(section, name))
                     wrong.append(section + u'/' + name);
             }
         }
-        // In shared/formats/unitfile/directives.txt: take the "!" away, or put one before the name.
+        // In shared/formats/unitfile/directives.txt: add or remove the "!" or "?" of the name.
         QCOMPARE(wrong.join(u' '), QString());
     }
 

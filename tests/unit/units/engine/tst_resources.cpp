@@ -255,8 +255,7 @@ void TestResources::limitsOfDisksAreTakenBack()
 void TestResources::whatAVersionCannotDoIsNamed()
 {
     const ResourceSettings all = settings("AllowedCPUs=0\nMemoryHigh=5M\nDevicePolicy=closed");
-    QCOMPARE(unsupportedOptions(all, false), QStringList{"MemoryHigh"});
-    QCOMPARE(unsupportedOptions(all, true), QStringList{"DevicePolicy"});
+    QCOMPARE(optionsNeedingV2(all), QStringList{"MemoryHigh"});
 }
 
 void TestResources::anEmptyValueTakesAllBack()
