@@ -312,7 +312,7 @@ class Cluster(HostCase):
     def remove_and_purge(self, host: Host, nodes: list[Host]) -> None:
         uninstall = Section(INSTALL_GUIDE, "Uninstall")
         self.move_a_replica_to(host)
-        self.first.run(uninstall.command("qdctl node remove").replace("NAME", host.name))
+        self.first.run(uninstall.command("qdctl node remove").replace("NAME", host.name) + " --yes")
         nodes.remove(host)
         with self.subTest("removal"):
             eventually(lambda: self.assertEqual(processes(host, "httpd"), []), 15, "the removed node stops its pods")
@@ -358,7 +358,7 @@ class Cluster(HostCase):
         token = Section(INSTALL_GUIDE, "Add nodes later").command("quarterdeckd token --print-join-command")
         host.run(self.first.run(token))
         self.assertNotEqual(host.attempt(uninstall.command("quarterdeckd reset --delete-data")).returncode, 0)
-        self.first.run(uninstall.command("qdctl node remove").replace("NAME", host.name))
+        self.first.run(uninstall.command("qdctl node remove").replace("NAME", host.name) + " --yes")
         eventually(lambda: host.output(uninstall.command("quarterdeckd reset --delete-data")), 15, "the reset")
         host.run(self.first.run(token))
         self.cluster.voters.append(host)

@@ -121,7 +121,7 @@ class Commands(Lifecycle):
         first.run("mkdir -p .kube; qdctl kubeconfig >.kube/config; kubectl cordon node-1 node-3 node-4")
         first.run("kubectl apply -f notes.json")
         self.in_notes("echo kept >/data/note")
-        self.desk.run(guide("qdctl node replace"))
+        self.desk.run(guide("qdctl node replace") + " --yes")
         first.run("kubectl uncordon node-1 node-3 node-4")
         self.assert_nodes([1, 3, 5], (4,))
         self.assertEqual(self.in_notes("cat /data/note"), "kept")
@@ -139,7 +139,10 @@ class Commands(Lifecycle):
 
     def test_6_a_reset_deletes_the_data_but_no_pinned_volume(self) -> None:
         self.assertIn("node-2 still has the CA's key", self.desk.run("qdctl cluster health --json || true"))
-        self.desk.run(guide("qdctl node reset") + " root@10.0.0.12")
+        reset = guide("qdctl node reset") + " root@10.0.0.12"
+        self.assertIn("pass --yes", self.desk.run(reset, 1))
+        self.assert_nodes([1, 3, 5], (4,))
+        self.desk.run(f"{reset} --yes")
         eventually(lambda: self.assertNotIn("ca.exposed", self.desk.run("qdctl cluster health --json || true")), 30,
                    "health follows")
         self.assertEqual(list(self.hosts[2].root.glob("root/.config/quarterdeck/*/*")), [])
@@ -148,7 +151,8 @@ class Commands(Lifecycle):
         for number in (2, 4):
             self.assertFalse((self.hosts[number].root / "var/lib/quarterdeck").exists())
         self.cluster.kubectl("annotate pvc data-notes-0 quarterdeck/pinned=true")
-        self.assertIn("default/data-notes-0", self.desk.run("qdctl node reset --ssh-user root node-5 --force", 1))
+        self.assertIn("default/data-notes-0",
+                      self.desk.run("qdctl node reset --yes --ssh-user root node-5 --force", 1))
         self.desk.run("qdctl node uncordon node-5")
         self.assert_nodes([1, 3, 5])
         self.assertEqual(self.in_notes("cat /data/note"), "kept")
@@ -156,20 +160,20 @@ class Commands(Lifecycle):
     def test_7_a_dead_node_is_replaced(self) -> None:
         self.hosts[5].power_off()
         eventually(lambda: self.assertIn("Lost", self.cluster.first.output("qdctl node list")), 60, "node-5 is lost")
-        self.assertIn("Quorum would be lost", self.desk.run("qdctl node reset --ssh-user root node-3", 1))
+        self.assertIn("Quorum would be lost", self.desk.run("qdctl node reset --yes --ssh-user root node-3", 1))
         self.assertIn("Repair the cluster", self.desk.run("qdctl node upgrade --ssh-user root node-3", 1))
-        replace = "qdctl node replace --packages next node-5 root@10.0.0.12"
+        replace = "qdctl node replace --yes --packages next node-5 root@10.0.0.12"
         self.assertIn("default/data-notes-0", self.desk.run(replace, 1))
         self.desk.run(f"{replace} --force")
         self.assert_nodes([1, 2, 3])
         self.assertIn("node-3", self.hosts[2].output("qdctl node list"))
 
     def test_8_the_only_node_of_a_new_cluster_is_replaced(self) -> None:
-        reset = "qdctl node reset --ssh-user root node-1 node-2 node-3"
+        reset = "qdctl node reset --yes --ssh-user root node-1 node-2 node-3"
         self.assertIn("must be forced", self.desk.run(reset, 1))
         self.assertNotIn("No quorum", self.desk.run(f"{reset} --force && qdctl profile remove lab"))
         self.desk.run("qdctl cluster create --via root@10.0.0.13 root@10.0.0.11")
-        self.desk.run("qdctl node replace node-1 root@10.0.0.14")
+        self.desk.run("qdctl node replace --yes node-1 root@10.0.0.14")
         self.assert_nodes([4])
 
 
@@ -282,7 +286,7 @@ class Restore(Lifecycle):
     def test_2_qdctl_restores_only_on_blank_machines(self) -> None:
         restore = "qdctl cluster restore --packages dist --password-file backup.password /mnt/backup root@10.0.0.12"
         self.assertIn("It belongs to another cluster", self.desk.run(restore, 1))
-        self.desk.run("qdctl node reset --ssh-user root --force node-2 node-3 && qdctl profile remove restored")
+        self.desk.run("qdctl node reset --yes --ssh-user root --force node-2 node-3 && qdctl profile remove restored")
         self.desk.run(restore)
         self.assert_nodes([2])
         self.assertEqual(self.in_notes(2, "cat /data/note"), "kept")

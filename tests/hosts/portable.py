@@ -333,10 +333,10 @@ class Cluster(FromConsole):
         self.await_healthy()
 
     def test_8_a_reset_machine_replaces_a_node(self) -> None:
-        self.desk.run("qdctl node reset --ssh-user admin node-4")
+        self.desk.run("qdctl node reset --yes --ssh-user admin node-4")
         self.assertFalse((self.hosts[3].root / "var/lib/quarterdeck").exists())
         version = self.hosts[3].output(f"cat {CURRENT}/lib/quarterdeck/version")
-        self.desk.run(f"qdctl node replace --packages {self.releases} --package-version {version} "
+        self.desk.run(f"qdctl node replace --yes --packages {self.releases} --package-version {version} "
                       "node-2 root@10.0.0.14")
         self.assertEqual(sorted(node["name"] for node in self.desk.items("node list")), ["node-1", "node-3", "node-4"])
         self.assertEqual(self.page("birth"), self.birth)

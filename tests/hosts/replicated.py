@@ -156,7 +156,7 @@ class LifeCycle(ReplicatedCase):
 
     def test_8_an_outdated_copy_needs_an_admin(self) -> None:
         primary, peer, _ = self.await_copies()
-        self.assertIn("is available", self.admin(f"! qdctl volume accept-loss {CLAIM}"))
+        self.assertIn("is available", self.admin(f"! qdctl volume accept-loss --yes {CLAIM}"))
         before = self.rows()
         with contextlib.ExitStack() as outage:
             with power_cut(peer):
@@ -165,7 +165,7 @@ class LifeCycle(ReplicatedCase):
                 outage.enter_context(power_cut(primary))
             eventually(lambda: self.assertIn("accept-loss", self.volume()["message"]), 120, "the volume waits")
             self.assertIn("Secondary/Unknown", peer.output("cat /proc/drbd"))
-            self.admin(f"qdctl volume accept-loss {CLAIM}")
+            self.admin(f"qdctl volume accept-loss --yes {CLAIM}")
             self.assertEqual(self.rows(), before)
         eventually(lambda: self.assertIn(primary.name, str(self.volume()["fenced"])), 90, "the newer copy is kept")
         self.assertEqual(self.await_copies()[0], peer)
@@ -305,7 +305,7 @@ class Recovery(ReplicatedCase):
         eventually(lambda: self.assertIn("accept-loss", peer.output("! qdctl cluster health --strict")), 30,
                    "health says so")
         self.assertIn("Secondary/Unknown", peer.output("cat /proc/drbd"))
-        self.admin(f"qdctl volume accept-loss {CLAIM}")
+        self.admin(f"qdctl volume accept-loss --yes {CLAIM}")
         self.assertEqual(self.rows(), before)
 
 
@@ -313,7 +313,7 @@ class OntoMesh(ReplicatedCase):
     def test_a_running_database_moves_onto_the_mesh(self) -> None:
         self.await_copies()
         with self.writes():
-            self.admin("qdctl mesh enable")
+            self.admin("qdctl mesh enable --yes")
             primary, *_ = self.await_copies()
         self.assertEqual(primary.output("drbdsetup show all | grep -c 'ipv4 10.209.0.'"), "2")
         self.assertNotIn("db-0", self.admin("kubectl get events --field-selector reason=Killing"))

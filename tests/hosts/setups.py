@@ -154,12 +154,13 @@ class TwoHomes(Setup):
         self.check_cluster()
 
     def test_3_adding_a_home_turns_the_mesh_on(self) -> None:
-        self.desk.run(f"qdctl node reset --ssh-user root --force node-1 node-2 {self.ssh(3)}")  # at its stored port
+        # The last one is reached at its stored port.
+        self.desk.run(f"qdctl node reset --yes --ssh-user root --force node-1 node-2 {self.ssh(3)}")
         self.desk.run("qdctl profile remove quarterdeck")
         self.assertNotIn("mesh", self.desk.run(f"qdctl cluster create {NEW} {self.public(1)}"))
         join = self.hosts[1].output("quarterdeckd token --print-join-command --kind worker")
         self.assertIn("qdctl mesh enable", self.hosts[3].output(f"! {join}"))
-        self.assertIn("This turns the WireGuard mesh on", self.desk.run(f"qdctl node add {NEW} {self.ssh(2)}"))
+        self.assertIn("This turns the WireGuard mesh on", self.desk.run(f"qdctl node add --yes {NEW} {self.ssh(2)}"))
         self.hosts[3].run(join)
         self.check_cluster()
 

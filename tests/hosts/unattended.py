@@ -133,7 +133,7 @@ class Unattended(LedgerCase):
         self.acknowledged.intersection_update(before)
         self.assertEqual([row["state"] for row in self.cluster.qdctl_items("backup list")], ["complete"])
         first.run("kubectl delete namespace shop")
-        eventually(lambda: first.run("qdctl trash empty --all"), 20, "the trash is empty")
+        eventually(lambda: first.run("qdctl trash empty --all --yes"), 20, "the trash is empty")
         log(first.run("qdctl backup restore --namespace shop"))
         self.check_rows(120)
         self.cluster.await_healthy(60)

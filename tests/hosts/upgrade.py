@@ -134,7 +134,7 @@ class Upgrade(HostCase):
                                                for pod in self.cluster.pods())), 30, "every pod is ready")
         before = [pod["status"]["containerStatuses"] for pod in self.cluster.pods()]
         with under_load(self.cluster) as load:
-            self.cluster.first.run("qdctl mesh enable")
+            self.cluster.first.run("qdctl mesh enable --yes")
             self.cluster.await_working()
         self.assertEqual(load.failures, [])
         stored = self.cluster.first.output("qdctl store ls /load").split()

@@ -101,7 +101,7 @@ class Data(PointsCase):
         self.assertEqual(set(self.starts("keys")), {"second"})
 
         # The backup keeps its revision beyond the trash.
-        self.cluster.ctl("trash", "empty", "--all")
+        self.cluster.ctl("trash", "empty", "--all", "--yes")
         self.app("remove", "keys", "--data", "volumes")
         self.deploy("keys", key="third")
         self.assertIn("db.env.KEY", self.said(self.app("restore", "keys", backup)))
@@ -157,7 +157,7 @@ class Data(PointsCase):
         for number in range(11):
             self.deploy("ten", key="second", environment={"NUMBER": str(number)})
         self.assertNotIn(1, [each["revision"] for each in self.app("history", "ten")["items"]])
-        self.cluster.ctl("trash", "empty", "--all")
+        self.cluster.ctl("trash", "empty", "--all", "--yes")
         self.app("revert", "ten", backup, "--what", "both")
         self.assertEqual(self.starts("ten"), ["first", "first"])
 

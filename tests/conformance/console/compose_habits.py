@@ -98,7 +98,7 @@ class Habits(BothSidesCase):
         for command in ("up", "down"):
             side.run(command)
             self.assertTrue(remains(), command)
-        self.cluster.ctl("trash", "empty", "--all")
+        self.cluster.ctl("trash", "empty", "--all", "--yes")
         wait_for(lambda: not remains(), 60, "the image is pruned")
 
     @proves()

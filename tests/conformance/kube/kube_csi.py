@@ -306,7 +306,7 @@ class Csi(KubeCase):
         self.start("last", self.static_volume("last", csi={"driver": "san", "volumeHandle": "last"}))
         self.wait_log("last", "last")
         self.assertTrue(mounts())
-        self.cluster.ctl("node", "remove", "node-2")
+        self.cluster.ctl("node", "remove", "node-2", "--yes")
         wait_for(lambda: not mounts(), SECONDS, "the volume is unmounted")
         self.assertEqual((self.store / "last/log").read_text(), "last\n")
 

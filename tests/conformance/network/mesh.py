@@ -275,7 +275,7 @@ class TwoHomes(MeshCase):
         ping = "busybox ping -c1 -W3 10.209.0.1"
         self.c.kill()
         self.c.host.sh(ping)
-        self.console.ctl("node", "remove", "c")
+        self.console.ctl("node", "remove", "c", "--yes")
         self.expect(lambda: all(key not in node.host.sh("wg show qd-mesh") for node in (self.server, self.a, self.b)),
                     30, "the key is gone")
         self.assertNotEqual(self.c.host.attempt(ping).returncode, 0)
@@ -350,7 +350,7 @@ class Enabling(MeshCase):
         self.assertFalse(os.path.exists(f"{a.dir}/state/mesh"))
 
         c.host.sh("ip route add 10.209.7.0/24 dev eth0")
-        refused = a.command("--config", f"{a.dir}/console", "mesh", "enable", name="qdctl")
+        refused = a.command("--config", f"{a.dir}/console", "mesh", "enable", "--yes", name="qdctl")
         self.assertIn("c: The mesh range 10.209.0.0/16 overlaps the route to 10.209.7.0/24", refused.stderr)
         self.assertEqual(self.status()["members"], [])
 
@@ -360,7 +360,7 @@ class Enabling(MeshCase):
             client.connect(listener.getsockname())
             accepted = self.enterContext(listener.accept()[0])
             for _ in range(2):
-                a.ctl("mesh", "enable", "--network", "10.77.0.0/16")
+                a.ctl("mesh", "enable", "--yes", "--network", "10.77.0.0/16")
             accepted.sendall(b"still here")
             self.assertEqual(client.recv(100), b"still here")
         self.await_links("path", a_b="Lan", a_c="Lan", b_c="Lan")

@@ -57,7 +57,7 @@ class Upgraded(VisitorCase):
         node.host.sh(f"ip address add {second}/24 dev eth0")
         self.publish()
         self.kubectl("annotate", "service", "web", "quarterdeck/published-addresses=node")
-        node.ctl("mesh", "enable")
+        node.ctl("mesh", "enable", "--yes")
         self.expect(lambda: not self.status()["members"][0]["formerAddress"], 30, "the move has ended")
         # A node without a unit engine is not Ready, so the Service's status would never list its address.
         self.kubectl("patch", "service", "web", "-p", '{"spec": {"externalIPs": ["10.209.0.2"]}}')
@@ -98,13 +98,13 @@ class OpenConnections(VisitorCase):
 
         change("network", "backend", "wireguard")
         change("network", "backend", "vxlan")
-        Path(a.dir, "step.js").write_text("await cluster.api.mesh.enable({})")
+        Path(a.dir, "step.js").write_text("await cluster.api.mesh.enable({yes: true})")
         change("run", f"{a.dir}/step.js")
         for node in (a, b, c):  # only one has moved, but the others' routes may now change at any time
             self.assertEqual(node.host.sh("wg show qd-mesh allowed-ips").count("/24"), 2)
         self.expect(lambda: "10.209." in a.ctl("node", "list", check=False), 30, "the first node has moved")
         self.await_links("path", a_b="Lan", a_c="Lan", b_c="Lan")
-        change("mesh", "enable")
+        change("mesh", "enable", "--yes")
         self.expect(lambda: not any(node.host.ip("link show flannel.1") for node in (a, b, c)), 30, "vxlan is gone")
         change("mesh", "status")
 

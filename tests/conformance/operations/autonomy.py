@@ -252,7 +252,7 @@ class CutOff(Site):
         for node in (4, 3):
             self.cluster.crash(node)
             self.cluster.await_leader()
-            self.cluster.ctl("node", "remove", f"node-{node}")
+            self.cluster.ctl("node", "remove", f"node-{node}", "--yes")
             offset = len(self.cluster.agent_log(node))
             self.boot(node)
             wait_for(lambda: not self.checkpoint(node).exists(), 30, "the checkpoint is deleted")

@@ -154,18 +154,22 @@ class Files(FilesCase):
     @proves()
     def test_8_a_deletion_frees_only_what_no_other_backup_has(self) -> None:
         first, second, third = (each["id"] for each in self.backup("list")["items"])
-        self.refused("has no backup 20200101-000000", "backup", "delete", "20200101-000000")
-        self.assertIn("deleted permanently", self.ctl("backup", "delete", first).stderr)
+        self.refused("has no backup 20200101-000000", "backup", "delete", "-y", "20200101-000000")
+        self.refused("pass --yes", "backup", "delete", first)
+        self.refused("pass {yes: true}", "run", "-e", f"cluster.backup('{first}').remove()")
+        self.assertIn("deleted permanently", self.ctl("backup", "delete", "-y", first).stderr)
         self.assertEqual(self.backup("verify", second)["state"], "complete")
         before = self.used_mebibytes()
-        with subprocess.Popen(self.command("admin", "backup", "delete", second), stderr=subprocess.PIPE) as deletion:
+        with subprocess.Popen(self.command("admin", "backup", "delete", "-y", second),
+                              stderr=subprocess.PIPE) as deletion:
             next(line for line in deletion.stderr if b"Freeing the space" in line)
             os.kill(self.cluster.agent_pid(1), signal.SIGKILL)
-        wait_for(lambda: self.ctl("backup", "delete", second, check=False).returncode == 0, 120, "the repetition")
+        wait_for(lambda: self.ctl("backup", "delete", "-y", second, check=False).returncode == 0, 120,
+                 "the repetition")
         self.assertLess(self.used_mebibytes(), before - 35)
         self.assertEqual([each["id"] for each in self.backup("list")["items"]], [third])
         self.assertEqual(self.backup("verify")["state"], "complete")
-        self.assertIn("the only backup", self.ctl("backup", "delete", third).stderr)
+        self.assertIn("the only backup", self.ctl("backup", "delete", "-y", third).stderr)
         self.assertIn("Last success:  never", self.ctl("backup", "status").stdout)
         self.assertLess(self.used_mebibytes(), 1)
 

@@ -230,7 +230,8 @@ class Restores(BackupCase):
         self.assertRegex(screen, rf"(?s)lose every write since the backup {self.first}.*second one.*Cancelled")
         self.assertIn("anti-affinity", self.on_terminal(b"y", restore)[1])
 
-        run = self.ctl("node", "remove", "node-2")
+        self.assertRegex(self.ctl("node", "remove", "node-2", check=False).stderr, rf"{claim}.*pass --yes")
+        run = self.ctl("node", "remove", "node-2", "--yes")
         self.assertEqual(run.stdout, "removed node-2\n")
         self.assertIn(claim, run.stderr)
 

@@ -61,7 +61,7 @@ class IngressLifecycle(IngressCase):
         data.write_text("rows")
         self.assertIn("PRIVATE KEY", worker.sh("cat /run/quarterdeck/ingress/*.data"))
         self.assertIn(":443", worker.sh("ss -ltn"))
-        self.cluster.ctl("node", "remove", "node-2")
+        self.cluster.ctl("node", "remove", "node-2", "--yes")
         wait_for(lambda: not self.cluster.pid_of(2, "haproxy"), 60, "HAProxy has stopped")
         wait_for(lambda: "ingress" not in worker.sh("ls /run/quarterdeck"), 20, "its files are gone")
         self.assertNotRegex(worker.sh("ss -ltn"), r":443\b")

@@ -168,13 +168,13 @@ class Mistakes(TrashCase):
         self.delete("namespace", self.ns)
         directory = Path(self.cluster.dir, self.wait_entry(self.ns)["directories"][0].replace(":", "/state/"))
         self.assertEqual((directory / "log").read_text().strip(), PASSWORD)
-        for verb in ("empty", "restore"):
-            refused = subprocess.run([program("qdctl"), "--config", self.config_directory("operator"), "trash", verb,
-                                      self.ns], capture_output=True, text=True)
+        for words in (("empty", "--yes"), ("restore",)):
+            refused = subprocess.run([program("qdctl"), "--config", self.config_directory("operator"), "trash",
+                                      *words, self.ns], capture_output=True, text=True)
             self.assertIn("admin", refused.stderr)
         self.assertIn("--all", self.cluster.ctl("trash", "empty", check=False).stderr)
         script = Path(self.cluster.dir, "empty.js")
-        script.write_text(f"print((await cluster.api.trash.empty({{name: '{self.ns}'}})).items[0].kind)")
+        script.write_text(f"print((await cluster.api.trash.empty({{name: '{self.ns}', yes: true}})).items[0].kind)")
         self.assertEqual(self.cluster.ctl("run", str(script)).stdout.strip(), "namespace")
         self.assertEqual(list(directory.parent.glob(directory.name + "*")), [])
         self.assertIn("The trash has no", self.restore(self.ns, check=False).stderr)
@@ -287,7 +287,7 @@ class Faults(TrashCase):
     def test_4_the_volume_of_a_removed_node_is_unavailable_at_once(self):
         self.HOME = "node-2"
         self.deploy()
-        self.cluster.ctl("node", "remove", "node-2")
+        self.cluster.ctl("node", "remove", "node-2", "--yes")
         self.wait_cluster()
         self.assertEqual(self.volume()["state"], "Unavailable")
         self.wait_problem("volume.lost")

@@ -334,6 +334,17 @@ private Q_SLOTS:
         QCOMPARE(plan[1].to, idOf(2));
     }
 
+    void aRebalanceLeavesUnitsWithStateAlone()
+    {
+        Fleet fleet(2);
+        for (const char *unit : {"a", "b", "c"})
+            fleet.add(unit, 1, "[Service]\nStateDirectory=%p:link\n");
+        QCOMPARE(fleet.view.units[named("a")].need.stateDirectories, QStringList{"a"});
+        QVERIFY(rebalancePlan(fleet.view).isEmpty());
+        fleet.add("d", 1, "[Service]\nStateDirectory=d\nStateDirectory=\n");
+        QCOMPARE(rebalancePlan(fleet.view).value(0).unit, named("d"));
+    }
+
     void aRebalanceHeedsWeightsAndLeavesWhatWasPacked()
     {
         Fleet fleet(2);

@@ -57,6 +57,8 @@ private Q_SLOTS:
             task.kind = FleetTask::Kind::Drain;
             const auto client = std::make_shared<FakeClient>();
             client->answers.insert(s("node.list"), listAnswer(9, codec::listToCbor<Node>({node})));
+            client->answers.insert(s("node.sites"), QCborMap{{s("items"), QCborArray()}});
+            client->answers.insert(s("fleet.plan"), codec::toCbor(task));
             client->answers.insert(s("node.drain"), codec::toCbor(task));
             QByteArray screen;
             Shell shell(client);

@@ -42,6 +42,7 @@ class TestCliTasks : public QObject {
         task.kind = FleetTask::Kind::Drain;
         task.since = QDateTime::fromMSecsSinceEpoch(1'700'000'000'000, Qt::UTC);
         m_client->answers.insert(s("node.sites"), QCborMap{{s("items"), QCborArray()}});
+        m_client->answers.insert(s("fleet.plan"), codec::toCbor(task));
         m_client->answers.insert(s("node.drain"), codec::toCbor(task));
         return task;
     }

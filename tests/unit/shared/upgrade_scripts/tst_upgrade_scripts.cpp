@@ -34,6 +34,17 @@ private Q_SLOTS:
             QVERIFY2(qtAdditionsIn(source).isEmpty(), source);
     }
 
+    void callsThatNeedConsentAreNamed()
+    {
+        using qd::upgrade::unconsentedCallsIn;
+        QCOMPARE(
+            unconsentedCallsIn("cluster.api.trash.empty({all: true}); node.drain()"),
+            QStringList({"drain", "trash.empty"}));
+        for (const char *source :
+             {"cluster.removeNode('a', {yes: true})", "// node.drain()", "app.remove()"})
+            QVERIFY2(unconsentedCallsIn(source).isEmpty(), source);
+    }
+
     void longRepetitionsEnd()
     {
         for (const char *part : {"a", "a=", "'", "`", "/*", "Error(", " ", ",arg(", "catch("})
