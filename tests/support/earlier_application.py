@@ -8,7 +8,8 @@ import zlib
 from kube_case import KubeCase
 
 LACKED = tuple(f"quarterdeck/{name}" for name in
-               ("docker-defaults", "docker-host", "compose-settings", "handover", "internal-networks"))
+               ("docker-defaults", "docker-host", "compose-settings", "strict-settings", "handover",
+                "internal-networks"))
 
 
 def make_earlier(case: KubeCase, ns: str, name: str) -> None:

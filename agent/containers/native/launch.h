@@ -69,9 +69,11 @@ struct Launch {
     Hardware hardware;
     /// Empty: kDefaultAppArmor unless it is privileged. Ignored without AppArmor.
     QString appArmorProfile = {};
+    QString seccompFilter = {}; ///< OCI's JSON, which replaces the default and `unconfined`
     QD_FIELDS(
         process, mounts, limits, readOnlyRoot, restartPolicy, stopSignal, slice, privileged,
-        unconfined, input, inputOnce, terminal, cpuWeight, sysctls, hardware, appArmorProfile)
+        unconfined, input, inputOnce, terminal, cpuWeight, sysctls, hardware, appArmorProfile,
+        seccompFilter)
 };
 
 /// The network namespace and host name that containers join.

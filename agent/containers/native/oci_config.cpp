@@ -290,6 +290,9 @@ QJsonObject ociConfig(
         {"readonlyPaths", wordArray("/proc/bus /proc/fs /proc/irq /proc/sys /proc/sysrq-trigger")}};
     if (launch.unconfined)
         platform.remove(u"seccomp");
+    if (!launch.seccompFilter.isEmpty())
+        platform.insert(
+            u"seccomp", QJsonDocument::fromJson(launch.seccompFilter.toUtf8()).object());
     if (launch.privileged) {
         platform.remove(u"maskedPaths");
         platform.remove(u"readonlyPaths");

@@ -46,6 +46,9 @@ bool allowsProbeRunner(const Record &record, const Credentials &user)
     const QStringList &capabilities = launch.process.capabilities;
     if (!record.pod)
         return false;
+    // The container's own filter may deny the runner's calls, or kill it for them.
+    if (!launch.seccompFilter.isEmpty())
+        return false;
     // It must end with the container's first process.
     if (record.pod->access.usesHostPids || !record.pod->access.pidNamespacePath.isEmpty())
         return false;

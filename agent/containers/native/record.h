@@ -26,9 +26,10 @@ struct PodMember {
     int stopLevel = 0;
     QStringList logFields = {}; ///< NAME=VALUE, for each of its lines in the journal
     bool holdsOutput = false;   ///< for NativeRuntime::attachFromStart()
+    QString hooks = {};         ///< of a Compose service, as JSON
     QD_FIELDS(
         uid, container, attempt, failures, sandbox, access, hasFullProbes, imageProbes, stopSeconds,
-        stopLevel, logFields, holdsOutput)
+        stopLevel, logFields, holdsOutput, hooks)
 };
 
 struct Record {

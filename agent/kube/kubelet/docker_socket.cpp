@@ -94,15 +94,4 @@ Result<void> DockerSocket::mountInto(ContainerPlan &plan, const PodPaths &paths)
     return {};
 }
 
-QJsonObject withoutViewGuard(QJsonObject container)
-{
-    QJsonArray sources;
-    for (const QJsonObject &source : objectsAt(container, "envFrom")) {
-        if (stringAt(source, "configMapRef.name") != QLatin1String(dockerview::kGuard))
-            sources += source;
-    }
-    container["envFrom"] = sources;
-    return container;
-}
-
 } // namespace qd::kube::kubelet

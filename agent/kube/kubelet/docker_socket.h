@@ -36,7 +36,4 @@ private:
     std::unique_ptr<http::Server> m_server;
 };
 
-/// The container without its reference to dockerview::kGuard.
-QJsonObject withoutViewGuard(QJsonObject container);
-
 } // namespace qd::kube::kubelet

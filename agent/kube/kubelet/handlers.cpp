@@ -6,6 +6,8 @@
 #include "agent/kube/kubelet/engine/wire_fields.h"
 #include "shared/base/hidden_words.h"
 #include "shared/base/invalid.h"
+#include "shared/formats/kube/compose_runtime.h"
+#include "shared/formats/tree/tool.h"
 #include "shared/net/grpc/channel.h"
 #include "shared/net/http/exchange.h"
 #include "shared/net/http/fetch.h"
@@ -268,11 +270,41 @@ Task<> runCommand(nativeruntime::NativeRuntime *runtime, Action action, QStringL
     co_return commandOutcome(output->exitCode, output->tail);
 }
 
+/// Runs the hooks of a Compose service in order, until one fails.
+Task<> runComposeHooks(nativeruntime::NativeRuntime *runtime, Action action, HandlerSetup setup)
+{
+    QD_CO_TRY_ASSIGN(all, parseJsonObject(setup.hooks.toUtf8()));
+    const QList<QJsonObject> hooks =
+        objectsAt(*all, action.type == Action::Type::PostStart ? "postStart" : "preStop");
+    for (const QJsonObject &hook : hooks) {
+        api::ContainerExec request;
+        request.user = stringAt(hook, "user");
+        if (setup.requiresNonRoot && !request.user.isEmpty())
+            co_return fail(code::denied, "a hook cannot change its user with runAsNonRoot");
+        const QString directory = stringAt(hook, "directory");
+        request.command << tree::kExecCommand << "-" << (directory.isEmpty() ? "-" : directory)
+                        << "--" << stringsAt(hook, "command");
+        // The last keeps its arguments out of process lists.
+        request.environment << stringsAt(hook, "environment")
+                            << kHiddenWordPrefix + QStringLiteral("HOOK=");
+
+        auto attachment = co_await runtime->exec(action.runId, request);
+        QD_CO_TRY(attachment);
+        const auto output = co_await collectOutput(std::move(*attachment), kMaxProbeOutputBytes, 0);
+        QD_CO_TRY(output);
+        QD_CO_TRY(commandOutcome(output->exitCode, output->tail));
+    }
+    co_return {};
+}
+
 } // namespace
 
 Task<> runHandler(nativeruntime::NativeRuntime *runtime, Action action, HandlerSetup setup)
 {
     const QJsonObject &handler = action.handler;
+    if (action.seconds == 0 &&
+        stringsAt(handler, "exec.command").value(0) == QLatin1String(composepod::kHooksCommand))
+        co_return co_await runComposeHooks(runtime, action, setup);
     if (handler.contains(u"exec"))
         co_return co_await runCommand(runtime, action, setup.environment);
     if (handler.contains(u"sleep")) {

@@ -15,6 +15,8 @@ struct HandlerSetup {
     /// Reports a doubtful success.
     std::function<void(const QString &)> warn;
     QStringList environment = {}; ///< of the running container
+    QString hooks = {};           ///< see composepod::kHooksVariable
+    bool requiresNonRoot = false;
 };
 
 /// Runs a probe or a lifecycle hook. Error code::unknownOutcome: it could not be run.

@@ -2,14 +2,14 @@
 #include "agent/kube/kubelet/image_volumes.h"
 
 #include "agent/containers/native/blocking.h"
-#include "agent/containers/native/root_directory.h"
+#include "agent/containers/service/syntax.h"
 #include "agent/kube/kinds/storage.h"
 #include "agent/kube/kubelet/pod_worker.h"
 #include "agent/kube/kubelet/uploaded_files.h"
 #include "shared/async/async.h"
 #include "shared/base/log.h"
 #include "shared/base/string_utils.h"
-#include "shared/formats/kube/compose_pod.h"
+#include "shared/formats/kube/compose_runtime.h"
 #include "shared/formats/kube/image_volume.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/os/files.h"
@@ -24,6 +24,10 @@ namespace qd::kube::kubelet {
 namespace {
 
 namespace fs = std::filesystem;
+
+/// In the own claim of a service that lends its volumes: their paths in the container, one a line.
+const QString kLentPathsFile = QStringLiteral("/lent-paths");
+constexpr qsizetype kMaxLentPathsBytes = 64 << 10;
 
 Result<VolumeDirectories> missingIn(const QString &claim, VolumeDirectories kept)
 {
@@ -76,7 +80,6 @@ Result<void> installImageFiles(const QString &staged, const QString &directory)
 
 Result<void> fillVolume(const QString &imageRoot, const QString &target, const QString &directory)
 {
-    using nativeruntime::RootDirectory;
     static std::mutex mutex; // pods may share a volume
     const std::scoped_lock lock(mutex);
     const QFileInfo volume(directory);
@@ -86,9 +89,7 @@ Result<void> fillVolume(const QString &imageRoot, const QString &target, const Q
         std::error_code error;
         if (!fs::is_empty(QFile::encodeName(directory).toStdString(), error))
             return error ? fail(errnoError(directory, error.value())) : Result<void>();
-        const auto image = imageRoot.endsWith(u"/layers") ? RootDirectory::openLayers(imageRoot)
-                                                          : RootDirectory::open(imageRoot);
-        QD_TRY(image);
+        QD_TRY_ASSIGN(image, openImage(imageRoot));
         const auto source = image->openDirectory(target);
         if (!source)
             return source.error().code == code::notFound ? Result<void>() : fail(source.error());
@@ -116,6 +117,61 @@ Result<void> copyImageFiles(const QString &imageRoot, const VolumeDirectories &d
     return {};
 }
 
+/// From here on, they are treated like those that the image declares.
+Result<void> addAnonymousVolumes(const QStringList &paths, ContainerPlan &plan)
+{
+    for (const QString &path : paths) {
+        QD_TRY_ASSIGN(target, containers::parsePath(path, "volume"));
+        if (std::ranges::count(plan.launch.mounts, *target, &nativeruntime::Mount::target) == 0)
+            plan.launch.mounts.append({{}, *target});
+    }
+    return {};
+}
+
+/// Adds the mounts for `volumes_from` at the paths that the service does not mount itself.
+Result<QList<VolumeMount>>
+withLentVolumes(const PodPaths &paths, const QJsonObject &pod, QList<VolumeMount> mounts)
+{
+    const QJsonObject options = composepod::optionsOf(pod);
+    const QStringList anonymous = stringsAt(options, composepod::kAnonymousVolumes);
+    const QList<QJsonObject> volumes = objectsAt(pod, "spec.volumes");
+    for (const QJsonObject &lender : objectsAt(options, composepod::kVolumesFrom)) {
+        const QString service = stringAt(lender, "service");
+        const QString name = composepod::kLenderVolumePrefix + service;
+        const auto volume = std::ranges::find(
+            volumes, name, [](const QJsonObject &each) { return stringAt(each, "name"); });
+        if (volume == volumes.end() || !volume->contains(u"persistentVolumeClaim"))
+            return fail(code::badInput, "volumes_from: the pod lacks the claim of " + service);
+        QD_TRY_ASSIGN(claim, nativeruntime::RootDirectory::open(paths.run + "/volumes/" + name));
+        const auto list = claim->readFile(kLentPathsFile, kMaxLentPathsBytes);
+        if (!list)
+            return fail(list.error().during("volumes_from: " + service + " has not started yet"));
+
+        const bool isReadOnly =
+            boolAt(lender, "readOnly") || boolAt(*volume, "persistentVolumeClaim.readOnly");
+        for (const QString &path : QString::fromUtf8(*list).split(u'\n', Qt::SkipEmptyParts)) {
+            QD_TRY_ASSIGN(target, containers::parsePath(path, "volumes_from"));
+            if (std::ranges::count(mounts, *target, &VolumeMount::target) == 0 &&
+                !anonymous.contains(*target))
+                mounts.append(
+                    {*volume, composepod::imageVolumeName(service, *target), *target, isReadOnly});
+        }
+    }
+    return mounts;
+}
+
+/// Other pods can mount the claim, so no link in it is followed.
+Result<void> recordLentPaths(const QString &claim, const QStringList &targets)
+{
+    const QString partial = claim + kLentPathsFile + ".partial";
+    QD_TRY(removeTree(partial));
+    const FileDescriptor file = openFile(partial, O_WRONLY | O_CREAT | O_EXCL, 0644);
+    if (!file.isValid() || !writeAll(file.get(), targets.join(u'\n').toUtf8()) ||
+        fsync(file.get()) != 0)
+        return systemError(u"Cannot write", partial);
+    return renamePath(partial, claim + kLentPathsFile);
+}
+
 /// Moves the volumes that only the image declares from the run to the pod, and returns them.
 VolumeDirectories keepImageVolumes(
     const PodPaths &paths, const QJsonObject &pod, const QString &container, ContainerPlan &plan)
@@ -131,6 +187,11 @@ VolumeDirectories keepImageVolumes(
         kept.insert(declared.target, declared.source);
     }
     return kept;
+}
+
+bool lendsVolumes(const QJsonObject &pod)
+{
+    return boolAt(composepod::optionsOf(pod), composepod::kLendsVolumes);
 }
 
 QString ownClaimMount(const PodPaths &paths)
@@ -208,11 +269,19 @@ Result<QStringList> emptyDirectoriesAmong(QStringList paths)
 
 } // namespace
 
+Result<nativeruntime::RootDirectory> openImage(const QString &imageRoot)
+{
+    using nativeruntime::RootDirectory;
+    return imageRoot.endsWith(u"/layers") ? RootDirectory::openLayers(imageRoot)
+                                          : RootDirectory::open(imageRoot);
+}
+
 bool needsOwnClaim(const PodPaths &paths, const QJsonObject &pod)
 {
     if (composepod::serviceOf(pod).isEmpty() || arrayAt(pod, "metadata.ownerReferences").isEmpty())
         return false;
     return !unclaimedVolumes(paths, pod).isEmpty() ||
+           (lendsVolumes(pod) && composepod::ownVolumeOf(pod).isEmpty()) ||
            (kinds::claimsOf(pod).isEmpty() && !composepod::nodeDataOf(pod).isEmpty());
 }
 
@@ -228,7 +297,8 @@ Task<> PodWorker::useOwnClaim(bool isRunning)
     m_needsClaim = !filled;
     const nativeruntime::Instance *running = runningInstance(composepod::serviceOf(pod));
     if (!filled && filled.error().code == code::conflict && running)
-        running->requestStop(int(integerAt(pod, "spec.terminationGracePeriodSeconds", 10)));
+        running->requestStop(int(composepod::stopSecondsOf(
+            pod, integerAt(pod, "spec.terminationGracePeriodSeconds", 10))));
     co_return filled;
 }
 
@@ -254,6 +324,15 @@ Task<> PodWorker::prepareImageVolumes(QString imageRoot, Action start, Container
     const auto ownVolume = [this] { return composepod::ownVolumeOf(m_machine.pod()); };
     while (isService && m_refreshing.isRunning())
         co_await sleepFor(pause);
+    const QJsonObject options = composepod::optionsOf(m_machine.pod());
+    QD_CO_TRY(addAnonymousVolumes(stringsAt(options, composepod::kAnonymousVolumes), *plan));
+    if (options.contains(composepod::kVolumesFrom)) {
+        const QJsonObject pod = m_machine.pod();
+        QD_CO_TRY_ASSIGN(
+            mounts,
+            co_await inWorker(m_services.workers, withLentVolumes, m_paths, pod, plan->mounts));
+        plan->mounts = *mounts;
+    }
     const VolumeDirectories kept = keepImageVolumes(m_paths, m_machine.pod(), name, *plan);
     if (start.attempt == 0 && isService && hasUploadedFiles(m_machine.pod())) {
         const QJsonObject pod = m_machine.pod();
@@ -276,6 +355,9 @@ Task<> PodWorker::prepareImageVolumes(QString imageRoot, Action start, Container
              i < maxPauses && m_needsClaim && ownVolume().isEmpty() && !m_machine.isEnding(); ++i)
             co_await sleepFor(pause);
     }
+    const bool isLender = isService && lendsVolumes(m_machine.pod());
+    if (isLender && ownVolume().isEmpty())
+        co_return fail(code::notFound, "volumes_from: the claim for its volumes is missing");
     if (!isService || ownVolume().isEmpty()) {
         if (start.attempt == 0 && !kept.isEmpty())
             record(
@@ -286,6 +368,11 @@ Task<> PodWorker::prepareImageVolumes(QString imageRoot, Action start, Container
     }
     if (m_needsClaim)
         QD_CO_TRY(co_await useOwnClaim(false));
+    if (isLender) {
+        const QString claim = ownClaimMount(m_paths);
+        const QStringList targets = kept.keys();
+        QD_CO_TRY(co_await inWorker(m_services.workers, recordLentPaths, claim, targets));
+    }
     for (auto each = kept.begin(); each != kept.end(); ++each)
         plan->mounts.append(
             {.volume = ownVolume(), .subPath = QFileInfo(*each).fileName(), .target = each.key()});

@@ -4,15 +4,17 @@
 #include "agent/kube/kubelet/device_files.h"
 #include "agent/kube/kubelet/engine/compose_plan.h"
 #include "agent/kube/kubelet/engine/fixed_addresses.h"
+#include "agent/kube/kubelet/engine/seccomp_profile.h"
 #include "agent/kube/kubelet/pod_worker.h"
 #include "agent/network/overlay/driver/netlink.h"
 #include "shared/async/async.h"
 #include "shared/formats/kube/compose_addresses.h"
-#include "shared/formats/kube/compose_options.h"
+#include "shared/formats/kube/compose_runtime.h"
 #include "shared/os/files.h"
 #include "shared/os/socket_table.h"
 
 #include <QFile>
+#include <QSysInfo>
 #include <linux/capability.h>
 #include <sys/resource.h>
 
@@ -95,6 +97,32 @@ Result<nativeruntime::SandboxAccess> withOwnNamespaces(
     access.usesHostIpc = boolAt(pod, "spec.hostIPC");
     access.usesHostPids = boolAt(pod, "spec.hostPID");
     return access;
+}
+
+Result<void> applySeccompProfile(nativeruntime::Launch &launch, const QJsonObject &pod)
+{
+    const QString profile = annotationOf(pod, composepod::kSeccompProfile);
+    if (profile.isEmpty() || !launch.unconfined)
+        return {};
+    const auto filter = resolveSeccompProfile(
+        profile,
+        {QSysInfo::buildCpuArchitecture(), QVersionNumber::fromString(QSysInfo::kernelVersion()),
+         launch.process.capabilities});
+    if (!filter)
+        return fail(filter.error().during("Invalid seccomp profile"));
+    launch.seccompFilter = *filter;
+    return {};
+}
+
+Result<QList<qint64>> groupIdsIn(const QString &imageRoot, const QStringList &names)
+{
+    QD_TRY_ASSIGN(image, openImage(imageRoot));
+    QList<qint64> ids;
+    for (const QString &name : names) {
+        QD_TRY_ASSIGN(found, image->lookUpUser("0:" + name));
+        ids += found->gid;
+    }
+    return ids;
 }
 
 bool allowsPrivileges(const ObjectPtr &ns)
@@ -192,7 +220,9 @@ Result<void> PodWorker::applyComposeOptions(ContainerPlan &plan) const
         QD_TRY_ASSIGN(number, nativeruntime::parseSignal(stringAt(options, "stopSignal")));
         plan.launch.stopSignal = *number;
     }
+    plan.launch.process.noNewPrivileges |= boolAt(options, composepod::kNoNewPrivileges);
     applyComposeAppArmor(plan.launch);
+    QD_TRY(applySeccompProfile(plan.launch, m_machine.pod()));
     if (!options.contains(u"ulimits"))
         return {};
     // Raising a hard limit takes CAP_SYS_RESOURCE, which the other levels of pod security forbid.
@@ -205,6 +235,19 @@ Result<void> PodWorker::applyComposeOptions(ContainerPlan &plan) const
         record(
             {true, "UlimitLowered", "The node or pod security allows only " + lowered.join(u", ")});
     return {};
+}
+
+Task<> PodWorker::addNamedGroups(QString imageRoot, ContainerPlan *plan)
+{
+    const QStringList names =
+        stringsAt(composepod::optionsOf(m_machine.pod()), composepod::kGroupNames);
+    if (names.isEmpty())
+        co_return {};
+    const auto ids = co_await inWorker(m_services.workers, groupIdsIn, imageRoot, names);
+    if (!ids)
+        co_return fail(ids.error().during("group_add"));
+    plan->launch.process.groups += *ids;
+    co_return {};
 }
 
 /// Pod security does not see this option, so its level is checked here.
@@ -261,7 +304,8 @@ void PodWorker::followSharedNetwork()
     const nativeruntime::Instance *run = runningInstance(composepod::serviceOf(pod));
     if (run && !QFile::exists(run->record().pod->access.namespacePath) &&
         std::exchange(m_disconnectedRun, run->record().id) != run->record().id)
-        run->requestStop(int(integerAt(pod, "spec.terminationGracePeriodSeconds", 10)));
+        run->requestStop(int(composepod::stopSecondsOf(
+            pod, integerAt(pod, "spec.terminationGracePeriodSeconds", 10))));
 }
 
 /// A new claim is bound just after its pod has been placed, which is not worth a warning.

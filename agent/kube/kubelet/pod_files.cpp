@@ -7,7 +7,7 @@
 #include "agent/containers/service/syntax.h"
 #include "agent/kube/core/settings.h"
 #include "agent/kube/kubelet/engine/csi_plan.h"
-#include "shared/formats/kube/compose_options.h"
+#include "shared/formats/kube/compose_runtime.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/quantity.h"
 #include "shared/os/files.h"
@@ -141,10 +141,11 @@ Result<void> unmountBelow(const QString &directory)
 }
 
 /// Unless a CSI driver's mounts reach the node, pods would write to the bare mount points.
-Result<void> checkDriverPropagation(const QString &source)
+/// A Compose service gets the same error as from Docker.
+Result<void> checkPropagation(const QJsonObject &pod, const QString &source)
 {
     struct statx about {};
-    if (!source.startsWith(csi::kKubeletDirectory) ||
+    if ((!source.startsWith(csi::kKubeletDirectory) && composepod::serviceOf(pod).isEmpty()) ||
         statx(AT_FDCWD, nativePath(source).constData(), 0, STATX_MNT_ID, &about) != 0 ||
         (about.stx_mask & STATX_MNT_ID) == 0)
         return {};
@@ -280,6 +281,10 @@ createPodVolume(const PodPaths &paths, const QJsonObject &pod, const QJsonObject
     if (volume.contains(u"hostPath") &&
         stringAt(volume, "name").startsWith(composepod::kDeviceVolumePrefix))
         return {}; // a directory must not take the place of an unplugged device
+    if (stringsAt(composepod::optionsOf(pod), composepod::kExistingPaths)
+            .contains(stringAt(volume, "name")) &&
+        volume.contains(u"hostPath") && !QFileInfo::exists(path))
+        return fail(code::notFound, path + " does not exist, and create_host_path is false");
     if (volume.contains(u"hostPath"))
         return prepareHostPath(path, stringAt(volume, "hostPath.type"));
     if (isMountedLater(volume))
@@ -560,7 +565,7 @@ Result<QList<nativeruntime::Mount>> prepareRunMounts(
         const VolumeMount &mount = plan.mounts[i];
         QString source = volumePath(paths, mount.volume);
         if (mount.sharesMounts)
-            QD_TRY(checkDriverPropagation(source));
+            QD_TRY(checkPropagation(pod, source));
         if (!mount.subPath.isEmpty()) {
             const QString bound =
                 QStringLiteral("%1/subpaths/%2/%3")

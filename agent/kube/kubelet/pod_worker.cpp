@@ -21,7 +21,7 @@
 #include "shared/base/log.h"
 #include "shared/base/random.h"
 #include "shared/base/string_utils.h"
-#include "shared/formats/kube/compose_options.h"
+#include "shared/formats/kube/compose_runtime.h"
 #include "shared/formats/kube/empty_dirs.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/pod.h"
@@ -309,7 +309,8 @@ Task<> PodWorker::perform(Action action)
     case Action::Type::Stop:
         for (const nativeruntime::Instance *instance : m_node.runtime.podContainers(m_uid)) {
             if (instance->record().id == action.runId)
-                instance->requestStop(int(action.seconds));
+                instance->requestStop(
+                    int(composepod::stopSecondsOf(m_machine.pod(), action.seconds)));
         }
         co_return {};
     default:
@@ -318,11 +319,14 @@ Task<> PodWorker::perform(Action action)
     const QString name = stringAt(action.container, "name");
     const nativeruntime::Instance *run = runningInstance(name);
     const HandlerSetup setup{
-        inputs().podIp, run && run->record().pod->hasFullProbes,
+        inputs().podIp,
+        run && run->record().pod->hasFullProbes,
         [this, name](const QString &message) {
             record({true, "ProbeWarning", message, name});
         },
-        run ? run->record().launch.process.environment : QStringList()};
+        run ? run->record().launch.process.environment : QStringList(),
+        run ? run->record().pod->hooks : QString(),
+        requiresNonRoot(m_machine.pod(), action.container)};
     const std::function<Task<>()> attempt = [&] {
         return runHandler(&m_node.runtime, action, setup);
     };
@@ -462,7 +466,7 @@ Task<> PodWorker::start(Action action)
     auto access = networkAccess();
     if (!access)
         co_return failWithReason("ContainerCreating", access.error());
-    action.container = withoutViewGuard(withoutNetworkGuard(pod, action.container));
+    action.container = withoutGuards(pod, action.container);
     const bool hasObjects = m_node.context.cache.isReady() || usesCheckpoint();
     if (!hasObjects && !referencedByVariables(pod, action.container).isEmpty())
         co_return fail(configError, "the ConfigMaps and Secrets have not been loaded yet");
@@ -482,6 +486,8 @@ Task<> PodWorker::start(Action action)
     if (const auto applied = applyComposeOptions(*plan); !applied)
         co_return failWithReason(configError, applied.error());
     const QString imageRoot = QFileInfo(image.rootDirectory).absoluteFilePath();
+    if (const auto added = co_await addNamedGroups(imageRoot, &*plan); !added)
+        co_return failWithReason(configError, added.error());
     const auto filled = co_await prepareImageVolumes(imageRoot, action, &*plan);
     if (!filled)
         co_return failWithReason(configError, filled.error());
@@ -510,6 +516,7 @@ Task<> PodWorker::start(Action action)
     run.pod =
         withNodeStop({m_uid, name, action.attempt, action.failures, m_sandboxId, *access}, pod);
     run.pod->hasFullProbes = true;
+    run.pod->hooks = takeHooks(run.launch.process);
     run.pod->logFields = logFieldsOf(objects(), m_node.runtime, pod, name);
     run.pod->holdsOutput = annotationOf(pod, kHoldsOutput) == u"true";
     if (name == composepod::serviceOf(pod))

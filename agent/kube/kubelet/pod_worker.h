@@ -127,6 +127,7 @@ private:
     Task<> applyFixedAddresses();
     Task<> followFixedAddresses();
     Result<void> applyComposeOptions(ContainerPlan &plan) const;
+    Task<> addNamedGroups(QString imageRoot, ContainerPlan *plan);
     void applyComposeAppArmor(nativeruntime::Launch &launch) const;
     Result<nativeruntime::SandboxAccess> networkAccess() const;
     void followSharedNetwork();

@@ -5,6 +5,7 @@
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/compose_mounts.h"
 #include "shared/formats/kube/compose_pod.h"
+#include "shared/formats/kube/compose_runtime.h"
 #include "shared/formats/kube/compose_sharing.h"
 #include "shared/formats/kube/image_volume.h"
 #include "shared/protocol/application/workloads.h"
@@ -88,6 +89,9 @@ struct DataPlanner {
         const QJsonObject pod = deploy::podOf(workload);
         const QString service = kube::composepod::serviceOf(pod);
         const int replica = replicas[service]++;
+        const QStringList ownVolumes =
+            container.imageVolumes +
+            kube::stringsAt(kube::composepod::optionsOf(pod), kube::composepod::kAnonymousVolumes);
         usedNetworks += container.networks;
         // Only a claim keeps a service near its paths, and its ports at this machine's addresses.
         if (!kube::composepod::nodeDataOf(pod).isEmpty() || kube::boolAt(pod, "spec.hostNetwork") ||
@@ -99,7 +103,7 @@ struct DataPlanner {
             VolumeCopy copy{
                 container.name + u':' + mount.target, mount.source,
                 stringAt(volume, "persistentVolumeClaim.claimName")};
-            if (volume.isEmpty() && container.imageVolumes.contains(mount.target)) {
+            if (volume.isEmpty() && ownVolumes.contains(mount.target)) {
                 copy.claim = addOwnClaim(workload, replica);
                 copy.path = "./" + kube::composepod::imageVolumeName(service, mount.target);
                 addCopy(copy, mount);

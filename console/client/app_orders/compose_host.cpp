@@ -183,7 +183,8 @@ composeHost(kubeclient::Client client, QString ns, bool hasLocalPaths)
     for (const QJsonObject &node : std::as_const(*nodes))
         host.nodes += compose::HostNode{
             kube::stringMapAt(node, "metadata.labels").value("kubernetes.io/arch"),
-            kube::unitsOf(kube::objectAt(node, "status.capacity").value(compose::kGpuResource))};
+            kube::unitsOf(kube::objectAt(node, "status.capacity").value(compose::kGpuResource)),
+            kube::stringMapAt(node, "metadata.labels")};
     co_return std::make_shared<const compose::Host>(host);
 }
 

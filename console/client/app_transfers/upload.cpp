@@ -182,9 +182,12 @@ Task<QJsonObject> placementOf(kubeclient::Client client, deploy::Application app
         if (!names.contains(compose::kProjectClaim))
             continue;
         related += names;
+        if (const QJsonObject rules = kube::objectAt(pod, "affinity.nodeAffinity");
+            !rules.isEmpty())
+            kube::setAt(spec, "affinity.nodeAffinity", rules);
         if (!pod.contains(u"nodeSelector"))
             continue;
-        if (!spec.isEmpty() && spec.value(u"nodeSelector") != pod["nodeSelector"])
+        if (spec.contains(u"nodeSelector") && spec.value(u"nodeSelector") != pod["nodeSelector"])
             co_return fail(code::conflict, "The services name different nodes. " + kOneNode);
         spec["nodeSelector"] = pod["nodeSelector"];
     }

@@ -6,6 +6,7 @@
 #include "shared/formats/kube/compose_mounts.h"
 #include "shared/formats/kube/compose_options.h"
 #include "shared/formats/kube/compose_restarts.h"
+#include "shared/formats/kube/compose_runtime.h"
 #include "shared/os/file_status.h"
 #include "shared/os/paths.h"
 #include "shared/os/system.h"
@@ -56,6 +57,8 @@ Survey surveyOf(Context &context, const Value &model)
             if (how["condition"].accept("service_completed_successfully"))
                 survey.awaited.insert(name);
         }
+        for (const QString &lender : service["volumes_from"].texts())
+            survey.lenders.insert(lender.section(u':', 0, 0));
         for (const QString &link : service["links"].texts())
             survey.linkAliases[link.section(u':', 0, 0)] += link.section(u':', -1);
         for (const Value &mount : service["volumes"].list()) {
@@ -85,6 +88,15 @@ std::optional<qint64> maxRetriesOf(Workload &w, const Value &restart)
         w.service["deploy"]["restart_policy"]["max_attempts"],
         restart.scalar.section(u':', 1).toInt());
     return count > 0 ? std::optional(count) : std::nullopt;
+}
+
+void addSettingsGuard(Workload &w)
+{
+    using namespace kube::composepod;
+    const QJsonObject guard{{"name", kSettingsGuard}};
+    if (w.annotations.contains(kSeccompProfile) || w.container.contains(u"lifecycle") ||
+        std::ranges::any_of(kRuntimeOptions, [&w](auto key) { return w.options.contains(key); }))
+        append(w.container, "envFrom", QJsonObject{{"configMapRef", guard}});
 }
 
 /// Adds the Deployment or Job, and returns its kind.
@@ -136,7 +148,7 @@ QString addController(Workload &w, QJsonObject object)
     if (jsonText(w.options).size() > kube::composepod::kMaxOptionsLength)
         w.context.reject(
             service,
-            w.key + " has more than 4 KiB of NFS options, gateway names and fixed addresses");
+            w.key + " has more than 4 KiB of mount options, gateway names and fixed addresses");
     append(w.pod, "containers", w.container);
     const QJsonObject metadata{{"labels", w.labels()}, {"annotations", w.annotations}};
     spec["template"] = QJsonObject{{"metadata", metadata}, {"spec", w.pod}};
@@ -173,11 +185,14 @@ QString convertService(Context &context, Survey &survey, const Value &model, con
     if (context.error)
         return {};
     convertContainer(workload);
+    convertHooks(workload);
     convertNodeAccess(workload);
     convertHardware(workload);
     convertStorage(workload);
     placeWithHolders(workload);
+    convertPlacement(workload);
     convertNetwork(workload);
+    addSettingsGuard(workload);
     QJsonObject object;
     if (!conditions.isEmpty())
         kube::setEntry(object, "metadata.annotations", kDependsOn, conditions.join(u','));
@@ -344,7 +359,7 @@ Result<Project> convert(const Options &options, const Files &files)
             context.project.externalClaims +=
                 objectName(volume["name"] ? volume["name"].scalar : key);
     }
-    context.audit(model, {});
+    auditSettings(context, model);
     if (context.isPortable && !context.project.warnings.isEmpty())
         context.warn(
             model,

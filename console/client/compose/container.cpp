@@ -89,11 +89,25 @@ void addVariableSecret(Workload &w, const QString &suffix, const QJsonObject &da
 void convertEnvironment(Workload &w)
 {
     QJsonObject data;
+    QJsonObject renamed; // a name such as Logging:Level cannot be a Secret's key
     for (const auto &[name, value] : w.service["environment"].map()) {
-        if (value && matchesWhole(name, R"(\w[\w.-]{0,252})"))
-            data[name] = QString::fromLatin1(value.text().toUtf8().toBase64());
+        if (!value || !matchesWhole(name, "[ -<>-~]{1,253}"))
+            continue;
+        const QString encoded = QString::fromLatin1(value.text().toUtf8().toBase64());
+        if (matchesWhole(name, R"(\w[\w.-]*)")) {
+            data[name] = encoded;
+            continue;
+        }
+        const QString key = QString::number(renamed.size());
+        renamed[key] = encoded;
+        QJsonObject variable{{"name", name}};
+        kube::setAt(variable, "valueFrom.secretKeyRef.name", QString(w.name + "-other-env"));
+        kube::setAt(variable, "valueFrom.secretKeyRef.key", key);
+        append(w.container, "env", variable);
     }
     addVariableSecret(w, "env", data);
+    if (!renamed.isEmpty())
+        w.addSecret("other-env", renamed);
 }
 
 void convertLabels(Workload &w, const Value &labels)
@@ -138,22 +152,27 @@ void convertSecurity(Workload &w)
         append(w.container, "securityContext.capabilities.add", name.toUpper().remove("CAP_"));
     for (const QString &name : service["cap_drop"].texts())
         append(w.container, "securityContext.capabilities.drop", name.toUpper().remove("CAP_"));
-    for (const Value &option : service["security_opt"].list()) {
-        option.accept("label[:=]disable|no-new-privileges[:=]false");
-        if (!option.accept("apparmor[:=]docker-default") && option.accept("apparmor[:=].{1,255}"))
-            w.options["appArmor"] = option.text().mid(QStringView(u"apparmor=").size());
-        if (!w.context.flag(service["privileged"]) && option.accept("no-new-privileges([:=]true)?"))
-            kube::setAt(w.container, "securityContext.allowPrivilegeEscalation", false);
-        if (option.accept("seccomp[:=]unconfined"))
-            kube::setAt(w.container, "securityContext.seccompProfile.type", "Unconfined");
-    }
+    for (const Value &option : service["security_opt"].list())
+        convertSecurityOption(w, option);
     for (const auto &[name, value] : service["sysctls"].map())
         append(
             w.pod, "securityContext.sysctls", QJsonObject{{"name", name}, {"value", value.text()}});
+    if (service["ipc"].accept("host"))
+        w.pod["hostIPC"] = true;
     if (service["pid"].accept("host"))
         w.pod["hostPID"] = true;
     else if (w.context.flag(service["init"]))
         w.pod["shareProcessNamespace"] = true;
+}
+
+/// The older form of `cpus`; 0 without a quota.
+qint64 quotaMillicores(Workload &w)
+{
+    constexpr qint64 kDefaultPeriodUs = 100'000;
+    const Value &quota = w.service["cpu_quota"];
+    const qint64 quotaUs = quota.accept("-1") ? 0 : w.context.number(quota, 0);
+    const qint64 periodUs = w.context.number(w.service["cpu_period"], 0);
+    return quotaUs * 1000 / (periodUs > 0 ? periodUs : kDefaultPeriodUs);
 }
 
 void convertLimits(Workload &w)
@@ -169,7 +188,8 @@ void convertLimits(Workload &w)
     };
     const Value &limits = w.service["deploy"]["resources"]["limits"];
     const Value &reserved = w.service["deploy"]["resources"]["reservations"];
-    set("cpu", "m", w.context.millicores(limits["cpus"].otherwise(w.service["cpus"])),
+    const Value &cpus = limits["cpus"].otherwise(w.service["cpus"]);
+    set("cpu", "m", cpus ? w.context.millicores(cpus) : quotaMillicores(w),
         w.context.millicores(reserved["cpus"]));
     set("memory", "", w.context.bytes(limits["memory"].otherwise(w.service["mem_limit"])),
         w.context.bytes(reserved["memory"].otherwise(w.service["mem_reservation"])));

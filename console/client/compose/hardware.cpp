@@ -13,12 +13,11 @@ QList<HostNode> knownNodes(const Context &context)
 /// Nodes emulate no other architecture.
 void convertPlatform(Workload &w)
 {
-    static const Variables synonyms{{"x86_64", "amd64"}, {"aarch64", "arm64"}};
     const Value &platform = w.service["platform"];
     if (platform.text().isEmpty() || platform.accept("linux"))
         return;
     const QString given = platform.text().toLower().remove("linux/").section(u'/', 0, 0);
-    const QString wanted = synonyms.value(given, given);
+    const QString wanted = architectureName(given);
     const QList<HostNode> nodes = knownNodes(w.context);
     const auto count = std::ranges::count(nodes, wanted, &HostNode::architecture);
     if (count == 0 && !nodes.isEmpty())
@@ -63,6 +62,11 @@ void convertGpus(Workload &w)
 }
 
 } // namespace
+
+QString architectureName(const QString &name)
+{
+    return Variables{{"x86_64", "amd64"}, {"aarch64", "arm64"}}.value(name, name);
+}
 
 void convertHardware(Workload &workload)
 {

@@ -38,6 +38,7 @@ struct UnsharedDirectory {
 struct HostNode {
     QString architecture;
     qint64 gpus = 0;
+    QMap<QString, QString> labels = {};
 };
 
 /// What Docker would know of its host: the cluster, as far as the user can see it.

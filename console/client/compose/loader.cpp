@@ -90,7 +90,7 @@ void forEachValue(Value &value, const std::function<void(Value &)> &visit)
 /// An item of an override replaces the one with the same identity.
 QString identityOf(const Value &item, const QString &list)
 {
-    if (list.startsWith(u"x-"))
+    if (matchesWhole(list, "x-.*|post_start|pre_stop|preferences"))
         return QString::fromUtf8(kube::toCompactJson({{list, item.toJson()}}));
     QString identity = item.scalar;
     for (const char *key : {"target", "published", "host_ip", "protocol", "path"})
@@ -319,15 +319,20 @@ void addIncluded(Context &context, Value &earlier, const Value &project, const V
     merge(earlier, project);
 }
 
-/// As in Docker, a service depends on the one whose network it uses.
-void addNetworkDependency(Value &service)
+/// As in Docker, a service depends on those whose network or volumes it uses.
+void addImpliedDependencies(Value &service)
 {
-    const Value &mode = service["network_mode"];
-    if (!mode.scalar.startsWith(u"service:"))
-        return;
-    Value &needs = service.fields["depends_on"];
-    needs = needs.otherwise(mode.makeMap({}));
-    needs.fields.try_emplace(mode.scalar.section(u':', 1), mode.makeMap({}));
+    const auto add = [&service](const Value &at, const QString &name) {
+        Value &needs = service.fields["depends_on"];
+        needs = needs.otherwise(at.makeMap({}));
+        needs.fields.try_emplace(name, at.makeMap({}));
+    };
+    if (const Value &mode = service["network_mode"]; mode.scalar.startsWith(u"service:"))
+        add(mode, mode.scalar.section(u':', 1));
+    for (const Value &lender : service["volumes_from"].items) {
+        if (!lender.scalar.startsWith(u"container:"))
+            add(lender, lender.scalar.section(u':', 0, 0));
+    }
 }
 
 /// Also reads the project's variables.
@@ -428,7 +433,7 @@ Value loadProject(Context &context, const QStringList &paths)
         context.reject(model, QStringLiteral("Expected 1 to %1 active services").arg(kMaxServices));
     for (auto &service : services) {
         resolveEnvironment(context, service.second);
-        addNetworkDependency(service.second);
+        addImpliedDependencies(service.second);
     }
     model.fields["name"] = model.make(context.project.name);
     model.fields.erase("version");

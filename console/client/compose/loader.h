@@ -25,5 +25,7 @@ Value loadProject(Context &context, const QStringList &paths);
 Value mergeFiles(Context &context, const QStringList &paths, QString directory = {}, int depth = 0);
 /// Fails on a key that Docker would reject too.
 void rejectUnknownKeys(Context &context, const Value &model);
+/// After the conversion: refuses, or warns of, each setting that the objects do not honour.
+void auditSettings(Context &context, const Value &model);
 
 } // namespace qd::compose

@@ -142,7 +142,7 @@ void convertResolver(Workload &w)
         else if (host.accept(R"([\w.-]{1,253}[=:]host-gateway)"))
             append(w.options, "gatewayNames", host.text().chopped(qstrlen(":host-gateway")));
         else
-            w.context.warn(host, host.text() + " is not supported; expected NAME=ADDRESS");
+            w.context.refuse(host, host.text() + " is not supported; expected NAME=ADDRESS");
     }
     for (auto host = hosts.cbegin(); host != hosts.cend(); ++host)
         append(w.pod, "hostAliases", QJsonObject{{"ip", host.key()}, {"hostnames", *host}});

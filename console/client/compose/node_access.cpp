@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/compose/docker_socket.h"
-#include "shared/formats/kube/compose_options.h"
+#include "shared/formats/kube/compose_runtime.h"
 
 namespace qd::compose {
 namespace {
@@ -16,7 +16,7 @@ void convertDevice(Workload &w, const Value &entry)
         parts.insert(1, QString());
     const QString source = w.context.resolve("", parts[0]);
     if (!source.startsWith(u"/dev/"))
-        return w.context.warn(entry, parts[0] + " is not supported; expected a device in /dev");
+        return w.context.reject(entry, parts[0] + " is not supported; expected a device in /dev");
     const QString access = parts.value(2).isEmpty() ? "rwm" : parts[2];
     w.context.expect(
         entry, parts.size() <= 3 && matchesWhole(access, "[rwm]{1,3}"), "DEVICE[:TARGET][:rwm]");
@@ -68,7 +68,8 @@ void keepTogether(Workload &w)
         addProjectClaim(w);
     } else if (
         !w.context.isPortable && sharesLoopback && usesLoopback(w.service) && !w.service["scale"] &&
-        !w.service["deploy"]["replicas"] && !w.service["x-quarterdeck-node"]) {
+        !w.service["deploy"]["replicas"] && !w.service["x-quarterdeck-node"] &&
+        !w.service["deploy"]["placement"]) {
         w.volumes.erase(addProjectClaim(w));
         w.options["projectNode"] = true;
     }
@@ -87,6 +88,8 @@ void convertNodeAccess(Workload &w)
     for (const Value &group : w.service["group_add"].list()) {
         if (w.context.spend(group, kFileCost) && group.accept(R"(\d{1,9})"))
             append(w.pod, "securityContext.supplementalGroups", group.text().toInt());
+        else if (group.accept(R"([\w.-]{1,64})"))
+            append(w.options, kube::composepod::kGroupNames, group.text());
     }
     for (const auto &[name, limit] : w.service["ulimits"].map())
         convertUlimit(w, name, limit);

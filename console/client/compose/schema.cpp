@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/compose/loader.h"
+#include "shared/formats/kube/compose_settings.h"
 #include "shared/options/suggest.h"
 
 namespace qd::compose {
@@ -29,6 +30,7 @@ constexpr std::pair<const char *, const char *> kKnownKeys[] = {
     {"services.*.depends_on.*", "condition required restart"},
     {"services.*.deploy", "endpoint_mode labels mode placement replicas resources restart_policy "
                           "rollback_config update_config"},
+    {"services.*.deploy.placement", "constraints max_replicas_per_node preferences"},
     {"services.*.deploy.resources", "limits reservations"},
     {"services.*.deploy.resources.limits", "cpus memory pids"},
     {"services.*.deploy.resources.reservations", "cpus memory devices generic_resources"},
@@ -40,6 +42,8 @@ constexpr std::pair<const char *, const char *> kKnownKeys[] = {
     {"services.*.networks.*", "aliases driver_opts gw_priority interface_name ipv4_address "
                               "ipv6_address link_local_ips mac_address priority"},
     {"services.*.ports.*", "target published app_protocol host_ip mode name protocol"},
+    {"services.*.post_start.*", "command environment privileged user working_dir"},
+    {"services.*.pre_stop.*", "command environment privileged user working_dir"},
     {"services.*.ulimits.*", "soft hard"},
     {"services.*.volumes.*", "type source target read_only bind consistency image tmpfs volume"},
     {"services.*.volumes.*.bind", "create_host_path propagation recursive selinux"},
@@ -51,31 +55,73 @@ constexpr std::pair<const char *, const char *> kKnownKeys[] = {
     {"secrets.*", "driver driver_opts environment external file labels name template_driver"},
     {"configs.*", "content environment external file labels name template_driver"}};
 
-void checkKeysBelow(
-    Context &context, const Value &value, const QStringList &path, const QStringList &known)
+/// Receives a value, and its name in messages.
+using SettingVisitor = std::function<void(const Value &, const QString &)>;
+
+/// Visits the values at `path`, except those that the converter has dealt with as a whole.
+// NOLINTNEXTLINE(misc-no-recursion): as deep as the path
+void visitSettings(
+    const Value &value, const QStringList &path, const QString &name, const SettingVisitor &visit)
 {
-    if (path.value(0) == u"*") {
-        for (const Value &item : value.items)
-            checkKeysBelow(context, item, path.mid(1), known);
-    }
+    if (value.isHandled)
+        return;
+    if (path.isEmpty())
+        return visit(value, name);
+    for (size_t i = 0; path[0] == u"*" && i < value.items.size(); ++i)
+        visitSettings(value.items[i], path.mid(1), name + u'[' + QString::number(i) + u']', visit);
     for (const auto &[key, field] : value.fields) {
-        if (path.value(0) == u"*" || (!path.isEmpty() && path[0] == key))
-            checkKeysBelow(context, field, path.mid(1), known);
-        else if (path.isEmpty() && !context.error && !known.contains(key) && !key.startsWith(u"x-"))
-            context.reject(
-                field,
-                "Unknown key \"" + key.left(80) + "\"." + options::didYouMean(key.left(80), known));
+        if (path[0] == u"*" || path[0] == key)
+            visitSettings(field, path.mid(1), name.isEmpty() ? key : name + u'.' + key, visit);
     }
+}
+
+void checkRefused(
+    Context &context, const RefusedSetting &setting, const Value &value, const QString &name)
+{
+    // The audit judges a list or mapping that stands where some single values work.
+    const bool isOtherForm = *setting.exceptions != '\0' && value.kind != Value::Kind::Text;
+    if (value.isEmpty() || isOtherForm || value.accept(setting.exceptions))
+        return;
+    const QString shown = value.scalar.isEmpty() ? QString() : ": " + value.scalar.left(80);
+    context.refuseToDeploy(value, name + shown + " is not supported; " + setting.advice);
+    value.isHandled = true;
 }
 
 } // namespace
 
 void rejectUnknownKeys(Context &context, const Value &model)
 {
-    for (const auto &[path, keys] : kKnownKeys)
-        checkKeysBelow(
-            context, model, QString(path).split(u'.', Qt::SkipEmptyParts),
-            QString(keys).split(u' '));
+    for (const auto &[path, keys] : kKnownKeys) {
+        const QStringList known = QString(keys).split(u' ');
+        const auto check = [&](const Value &value, const QString &) {
+            for (const auto &[key, field] : value.fields) {
+                if (!context.error && !known.contains(key) && !key.startsWith(u"x-"))
+                    context.reject(
+                        field, "Unknown key \"" + key.left(80) + "\"." +
+                                   options::didYouMean(key.left(80), known));
+            }
+        };
+        visitSettings(model, QString(path).split(u'.', Qt::SkipEmptyParts), {}, check);
+    }
+}
+
+void auditSettings(Context &context, const Value &model)
+{
+    for (const RefusedSetting &setting : kRefusedSettings)
+        visitSettings(
+            model, QString(setting.path).split(u'/'), {},
+            std::bind_front(checkRefused, std::ref(context), setting));
+
+    const auto warnOfUnread = [&context](const Value &value, const QString &name) {
+        context.audit(value, name, true);
+        value.isHandled = true;
+    };
+    for (const auto &[path, keys] : kHarmlessSettings) {
+        for (const QString &key : QString(keys).split(u' '))
+            visitSettings(
+                model, QString(path).split(u'/', Qt::SkipEmptyParts) << key, {}, warnOfUnread);
+    }
+    context.audit(model, {});
 }
 
 } // namespace qd::compose

@@ -105,14 +105,6 @@ QList<HeldDirectory> directoriesNear(const Context &context, const QString &sour
     return found;
 }
 
-/// Whether the project's own claim may have files at this path.
-bool mayHold(const Context &context, const QString &path)
-{
-    const StoredClaim *own = ownClaim(context, kProjectClaim);
-    return own && (!own->directories ||
-                   std::ranges::any_of(own->directories->keys(), std::bind_front(overlaps, path)));
-}
-
 /// Whether the project in `ns`, or without it any, has borrowed this path or a part of it from this
 /// project.
 bool lends(const Context &context, const QString &ns, const QString &path)
@@ -177,6 +169,13 @@ Variables heldDirectories(const Context &context, const Survey &survey)
 }
 
 } // namespace
+
+bool mayHold(const Context &context, const QString &path)
+{
+    const StoredClaim *own = ownClaim(context, kProjectClaim);
+    return own && (!own->directories ||
+                   std::ranges::any_of(own->directories->keys(), std::bind_front(overlaps, path)));
+}
 
 bool borrowVolume(Workload &w, const Value &source, const QString &claim)
 {

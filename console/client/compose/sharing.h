@@ -20,6 +20,8 @@ struct BorrowedDirectory {
 /// The empty path is the whole directory. It adds their links.
 std::map<QString, BorrowedDirectory> borrowDirectories(Workload &workload, const Value &source);
 
+/// Whether the project's own claim may have files at this path. It needs Options::host.
+bool mayHold(const Context &context, const QString &path);
 /// Whether another project mounts this directory of the project's claim, or a part of it.
 bool isLent(const Context &context, const QString &path);
 

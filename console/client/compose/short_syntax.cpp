@@ -80,10 +80,23 @@ Value expandMount(Context &context, const Value &mount)
             out.fields["read_only"] = mount.make("true");
         else if (option == u"nocopy")
             out.fields["volume"] = mount.makeMap({{"nocopy", "true"}});
-        else if (matchesWhole(option, "r?slave"))
+        else if (matchesWhole(option, "r?(shared|slave)"))
             out.fields["bind"] = mount.makeMap({{"propagation", option}});
         else if (!matchesWhole(option, "rw|z|Z|r?private|cached|delegated|consistent"))
-            context.warn(mount, "The mount option " + option + " is not supported");
+            context.reject(mount, "The mount option " + option + " is not supported");
+    }
+    return out;
+}
+
+Value listToMap(Context &context, const Value &list)
+{
+    Value out = list.make(Value::Kind::Map);
+    for (const Value &item : list.items) {
+        if (item.kind != Value::Kind::Text)
+            context.reject(item, "Expected NAME or NAME=VALUE; quote an entry that has \": \"");
+        const qsizetype at = item.scalar.indexOf(u'=');
+        out.fields[item.scalar.left(at)] =
+            at < 0 ? item.make(Value::Kind::Null) : item.make(item.scalar.mid(at + 1));
     }
     return out;
 }
@@ -104,25 +117,17 @@ void expandItem(Context &context, const QString &key, Value &item, const QString
     } else if (key == u"env_file") {
         item = isShort ? item.makeMap({{"path", item.scalar}}) : item;
         resolve("path");
+    } else if (key == u"post_start" || key == u"pre_stop") {
+        if (item["command"].kind == Value::Kind::Text)
+            item.fields["command"] = splitCommand(context, item["command"]);
+        if (item["environment"].kind == Value::Kind::List)
+            item.fields["environment"] = listToMap(context, item["environment"]);
     } else if (key == u"secrets" || key == u"configs") {
         item = isShort ? item.makeMap({{"source", item.scalar}}) : item;
         const QString target = item["target"].otherwise(item["source"]).text();
         item.fields["target"] =
             item.make(context.resolve(key == u"secrets" ? "/run/secrets" : "", target));
     }
-}
-
-Value listToMap(Context &context, const Value &list)
-{
-    Value out = list.make(Value::Kind::Map);
-    for (const Value &item : list.items) {
-        if (item.kind != Value::Kind::Text)
-            context.reject(item, "Expected NAME or NAME=VALUE; quote an entry that has \": \"");
-        const qsizetype at = item.scalar.indexOf(u'=');
-        out.fields[item.scalar.left(at)] =
-            at < 0 ? item.make(Value::Kind::Null) : item.make(item.scalar.mid(at + 1));
-    }
-    return out;
 }
 
 /// A host has one address, or a list of them.

@@ -2,9 +2,10 @@
 #include "console/client/compose/docker_socket.h"
 #include "console/client/compose/host.h"
 #include "console/client/compose/sharing.h"
-#include "console/client/compose/workload.h"
+#include "console/client/compose/volumes_from.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/compose_mounts.h"
+#include "shared/formats/kube/compose_runtime.h"
 #include "shared/os/paths.h"
 
 #include <QCryptographicHash>
@@ -216,32 +217,74 @@ bool addTransfer(Workload &w, const Value &source, bool isWritten)
     return !isEmpty;
 }
 
-void addVolume(Workload &w, const Value &entry, bool isReadOnly)
+/// Docker makes no difference between an anonymous volume and an image's VOLUME, so both are in the
+/// service's own claim, and declaring one or not keeps its data. Releases up to 0.5 gave each
+/// anonymous volume a claim, which then has the data.
+bool isInOwnClaim(Workload &w, const QString &service, const Value &entry)
+{
+    const auto &host = w.context.options.host;
+    const QString earlierClaim = objectName(service + entry["target"].text());
+    return host && !w.context.isPortable && entry["type"].accept("volume") && !entry["source"] &&
+           !w.context.flag(entry["read_only"]) && entry["volume"].isEmpty() &&
+           !host->find(w.context.project.ns + u'/' + earlierClaim);
+}
+
+void addAnonymousVolume(Workload &w, const Value &target)
+{
+    const QString path = w.context.resolve("", target.text());
+    w.context.expect(target.otherwise(w.service), path != u"/", "a mount target");
+    append(w.options, kube::composepod::kAnonymousVolumes, path);
+}
+
+/// `service` is the one that declares the mount.
+void addVolume(Workload &w, const Value &entry, bool isReadOnly, const QString &service)
 {
     const Value &source = entry["source"];
     const Value &defined = source ? w.definition("volumes", source) : source;
     const QString given = defined["name"].otherwise(source).text();
     if (const QString driven = addDriverVolume(w, source); !driven.isEmpty()) {
-        entry["volume"]["nocopy"].accept("true");
+        w.context.flag(entry["volume"]["nocopy"]);
         return mount(w, entry["target"], driven, isReadOnly, entry["volume"]["subpath"].text());
     }
-    const QString name = objectName(source ? given : w.name + entry["target"].text());
+    const QString name = objectName(source ? given : service + entry["target"].text());
     const bool isExternal = w.context.flag(defined["external"]);
     claim(w, name, borrowVolume(w, source, name) || isExternal, defined);
     if (w.survey.claimOwners.try_emplace(name, given).first->second != given)
         w.context.reject(entry, "Two volumes would share the claim " + name + "; rename one");
     if (w.survey.volumeMounts.value(source.text()) > 1 && source)
         claim(w, kProjectClaim);
-    if (!w.context.flag(entry["volume"]["nocopy"]))
+    if (!w.context.flag(entry["volume"]["nocopy"]) && service == w.name)
         w.filledPaths += w.context.resolve("", entry["target"].text());
     mount(w, entry["target"], name, isReadOnly, entry["volume"]["subpath"].text());
+}
+
+bool mayCreateSource(Workload &w, const Value &entry)
+{
+    return w.context.flag(entry["bind"]["create_host_path"], true);
+}
+
+/// For the mount of the hostPath volume `name`.
+void addPropagation(Workload &w, const Value &entry, const QString &name)
+{
+    const Value &propagation = entry["bind"]["propagation"];
+    QJsonObject &mounted = w.mounts[w.context.resolve("", entry["target"].text())];
+    if (propagation.accept("r?(shared|slave)"))
+        mounted["mountPropagation"] = "HostToContainer";
+    if (!propagation.accept("r?shared"))
+        return;
+    if (w.context.flag(w.service["privileged"]))
+        mounted["mountPropagation"] = "Bidirectional";
+    else if (w.context.requiresNodes(propagation, "A shared mount without privileged"))
+        append(w.options, kube::composepod::kSharedMounts, name);
 }
 
 void addNodePath(Workload &w, const Value &entry, bool isReadOnly)
 {
     const QString path = entry["source"].text();
     QJsonObject source{{"path", path}};
-    if (entry["x-must-exist"]) // from resolveBoundVolumes()
+    const bool mustExist = !mayCreateSource(w, entry);
+    // The first is from resolveBoundVolumes(). Kubernetes has no type for "a file or a directory".
+    if (entry["x-must-exist"] || (mustExist && w.context.isPortable))
         source["type"] = "Directory";
     if (path.endsWith(u"/docker.sock")) {
         w.context.warn(
@@ -251,10 +294,11 @@ void addNodePath(Workload &w, const Value &entry, bool isReadOnly)
     }
     if (!isReadOnly)
         claim(w, kProjectClaim);
-    mount(w, entry["target"], volume(w, "hostPath", source), isReadOnly);
-    if (entry["bind"]["propagation"].accept("r?slave"))
-        w.mounts[w.context.resolve("", entry["target"].text())]["mountPropagation"] =
-            "HostToContainer";
+    const QString name = volume(w, "hostPath", source);
+    mount(w, entry["target"], name, isReadOnly);
+    if (mustExist && !w.context.isPortable)
+        append(w.options, kube::composepod::kExistingPaths, name);
+    addPropagation(w, entry, name);
 }
 
 bool isWrittenByProject(Workload &w, const Value &entry)
@@ -282,6 +326,11 @@ void addLocalPath(Workload &w, const Value &entry, bool isReadOnly)
 {
     const Value &source = entry["source"];
     const QString shown = os::relativePath(w.context.directory, source.text());
+    if (const Value &mode = entry["bind"]["propagation"]; mode.accept("r?(shared|slave)"))
+        w.context.refuseToDeploy(
+            mode, "Mounts do not propagate in the cluster's copy of " + shown +
+                      "; use an absolute path on the node, or up --in-place");
+    const bool mayCreate = mayCreateSource(w, entry);
     const auto borrowed = borrowDirectories(w, source);
     for (const auto &[below, part] : borrowed) {
         const Value target = entry.make(QDir::cleanPath(entry["target"].text() + below));
@@ -290,6 +339,10 @@ void addLocalPath(Workload &w, const Value &entry, bool isReadOnly)
     }
     if (borrowed.contains(QString()))
         return;
+    if (const FileInfo info = w.context.files.info(source.text());
+        !mayCreate && !info.isFile && !info.isDirectory &&
+        !(w.context.options.host && mayHold(w.context, projectPath(w.context, source))))
+        w.context.refuseToDeploy(entry, shown + " does not exist, and create_host_path is false");
     const bool isWritten = isWrittenByProject(w, entry);
     warnOfUnshared(w, source, isWritten);
     if (w.context.options.transfers && !w.context.isPortable && addTransfer(w, source, isWritten))
@@ -318,40 +371,42 @@ void addLocalPath(Workload &w, const Value &entry, bool isReadOnly)
     }
 }
 
-void addMemory(Workload &w, const Value &target, qint64 bytes)
+void addMemory(Workload &w, const Value &target, qint64 bytes, bool isReadOnly = false)
 {
     QJsonObject source{{"medium", "Memory"}};
     if (bytes > 0)
         source["sizeLimit"] = QString::number(bytes);
-    mount(w, target, volume(w, "emptyDir", source), false);
+    mount(w, target, volume(w, "emptyDir", source), isReadOnly);
 }
 
 void addShortTmpfs(Workload &w, const Value &entry)
 {
-    const QStringList options = entry.text().section(u':', 1).split(u',', Qt::SkipEmptyParts);
+    QStringList options = entry.text().section(u':', 1).split(u',', Qt::SkipEmptyParts);
+    const bool isReadOnly = options.removeAll(u"ro") > 0;
     const QString name = volume(w, "emptyDir", tmpfsSource(w, entry, options));
-    mount(w, entry.make(entry.text().section(u':', 0, 0)), name, false);
+    mount(w, entry.make(entry.text().section(u':', 0, 0)), name, isReadOnly);
 }
 
-void addLongTmpfs(Workload &w, const Value &entry)
+void addLongTmpfs(Workload &w, const Value &entry, bool isReadOnly)
 {
     if (const Value &mode = entry["tmpfs"]["mode"]; mode && !w.context.isPortable)
         kube::setEntry(
             w.options, "tmpfs", QString::number(w.volumes.size()),
             QJsonObject{{"mode", w.context.number(mode, 0, 0)}});
-    addMemory(w, entry["target"], w.context.bytes(entry["tmpfs"]["size"]));
+    addMemory(w, entry["target"], w.context.bytes(entry["tmpfs"]["size"]), isReadOnly);
 }
 
-void addMount(Workload &w, const Value &entry)
+void addMount(Workload &w, const Value &entry, const Lender &owner)
 {
     if (w.context.error)
         return;
-    const bool isReadOnly = w.context.flag(entry["read_only"]);
+    const bool isReadOnly = w.context.flag(entry["read_only"]) || owner.isReadOnly;
     entry["bind"]["create_host_path"].accept("true");
+    entry["bind"]["propagation"].accept("r?private");
     if (entry["type"].accept("volume"))
-        addVolume(w, entry, isReadOnly);
+        addVolume(w, entry, isReadOnly, objectName(owner.key));
     else if (entry["type"].accept("tmpfs"))
-        addLongTmpfs(w, entry);
+        addLongTmpfs(w, entry, isReadOnly);
     else if (entry["type"].accept("image"))
         w.context.reject(
             entry, "A mount of the type image is not supported; copy its files into the service's "
@@ -366,6 +421,21 @@ void addMount(Workload &w, const Value &entry)
         addInPlace(w, entry, isReadOnly);
     else
         addLocalPath(w, entry, isReadOnly);
+}
+
+/// Adds the lender's volumes at the paths where the service has none yet.
+void addLentMounts(Workload &w, const Lender &lender)
+{
+    const QStringList anonymous = kube::stringsAt(w.options, kube::composepod::kAnonymousVolumes);
+    for (const Value &entry : w.model["services"][lender.key]["volumes"].list()) {
+        const QString target = w.context.resolve("", entry["target"].text());
+        if (!w.context.spend(entry, kFileCost) || entry["type"].accept("tmpfs") ||
+            w.mounts.contains(target) || anonymous.contains(target) ||
+            isInOwnClaim(w, objectName(lender.key), entry))
+            continue;
+        ++w.survey.volumeMounts[entry["source"].text()];
+        addMount(w, entry, lender);
+    }
 }
 
 /// Docker mounts the file itself, so a program sees its mode and owner.
@@ -432,10 +502,18 @@ QString addProjectClaim(Workload &w)
 
 void convertStorage(Workload &w)
 {
-    for (const Value &entry : w.service["volumes"].list())
-        addMount(w, entry);
+    for (const Value &entry : w.service["volumes"].list()) {
+        if (isInOwnClaim(w, w.name, entry))
+            addAnonymousVolume(w, entry["target"]);
+        else
+            addMount(w, entry, {w.key});
+    }
     for (const Value &entry : w.service["tmpfs"].list())
         addShortTmpfs(w, entry);
+    const QList<Lender> lenders = lendersOf(w);
+    for (const Lender &lender : lenders)
+        addLentMounts(w, lender);
+    shareOwnClaims(w, lenders);
     if (const Value &node = w.service["x-quarterdeck-node"])
         kube::setEntry(w.pod, "nodeSelector", "kubernetes.io/hostname", node.text());
     if (const QString &node = w.survey.inPlaceNode; !node.isEmpty()) {

@@ -104,6 +104,22 @@ bool Context::supports(const Value &setting, const QString &name)
     return !isPortable;
 }
 
+void Context::refuseToDeploy(const Value &at, const QString &message)
+{
+    if (options.host)
+        reject(at, message);
+    else
+        refuse(at, message);
+}
+
+bool Context::requiresNodes(const Value &setting, const QString &name)
+{
+    if (isPortable)
+        refuseToDeploy(setting, name + " needs Quarterdeck's nodes; portable objects lack it");
+    setting.isHandled |= isPortable;
+    return !isPortable;
+}
+
 bool Context::spend(const Value &at, qsizetype cost)
 {
     work += cost;
@@ -142,27 +158,28 @@ QString Context::resolve(const QString &base, const QString &path) const
     return os::joinPath(home, u'.' + path.mid(1));
 }
 
-void Context::audit(const Value &value, const QString &path)
+void Context::audit(const Value &value, const QString &path, bool isHarmless)
 {
     static const QStringList kinds{"", "a single value", "a list", "a mapping"};
-    static const Variables hints{
-        {"driver_opts", "; the default driver and options apply"},
-        {"logging", "; the output goes to the node's journal"}};
     if (!value || value.isHandled || !spend(value, path.size()))
         return;
+    if (value.readAs == Value::Kind::Null && value.isEmpty())
+        return;
+    if (value.readAs == Value::Kind::Null && isHarmless)
+        return warn(value, path + " is not supported, and is ignored");
     if (value.readAs == Value::Kind::Null)
-        return warn(value, path + " is not supported" + hints.value(path.section(u'.', -1)));
+        return refuse(value, path + " is not supported");
     if (value.readAs != value.kind)
         return reject(value, path + " must be " + kinds[int(value.readAs)]);
     for (size_t i = 0; i < value.items.size(); ++i)
-        audit(value.items[i], path + u'[' + QString::number(i) + u']');
+        audit(value.items[i], path + u'[' + QString::number(i) + u']', isHarmless);
     for (const auto &[key, field] : value.fields) {
         if (key.startsWith(u"x-quarterdeck-allow") && field.readAs == Value::Kind::Null)
             reject(
                 field, key + " restricts nothing here; set x-quarterdeck-allow-list on a service "
                              "that has ports");
         if (!key.startsWith(u"x-") || field.readAs != Value::Kind::Null)
-            audit(field, path.isEmpty() ? key : path + u'.' + key);
+            audit(field, path.isEmpty() ? key : path + u'.' + key, isHarmless);
     }
 }
 

@@ -37,6 +37,7 @@ struct Value {
     mutable bool isHandled = false; ///< the audit skips it
 
     explicit operator bool() const { return kind != Kind::Null; }
+    bool isEmpty() const { return scalar.isEmpty() && items.empty() && fields.empty(); }
     const QString &text() const { return read(Kind::Text).scalar; }
     const std::vector<Value> &list() const { return read(Kind::List).items; }
     const Fields &map() const { return read(Kind::Map).fields; }
@@ -81,12 +82,18 @@ struct Context {
     void refuse(const Value &at, const QString &message);
     /// For a setting that needs Quarterdeck's nodes. In the portable form, it warns and is false.
     bool supports(const Value &setting, const QString &name);
+    /// For a setting that is never left out of a deployment. Portable objects that are only printed
+    /// get a warning.
+    void refuseToDeploy(const Value &at, const QString &message);
+    /// Like supports(), for such a setting.
+    bool requiresNodes(const Value &setting, const QString &name);
     bool spend(const Value &at, qsizetype cost);
     QByteArray read(const Value &at, const QString &path);
     QString readText(const Value &path);
     QString resolve(const QString &base, const QString &path) const;
-    /// Warns about each value that was not read, and rejects one that was read as another type.
-    void audit(const Value &value, const QString &path);
+    /// Refuses each value that was not read, or only warns if it is harmless. Rejects one that was
+    /// read as another type.
+    void audit(const Value &value, const QString &path, bool isHarmless = false);
 
     /// The value of the variable that `name` names; none if it is not set.
     std::optional<QString> variable(const Value &name) const;

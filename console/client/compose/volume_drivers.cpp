@@ -87,7 +87,9 @@ QJsonObject tmpfsSource(Workload &w, const Value &at, const QStringList &options
     for (const QString &option : options) {
         const QString name = option.section(u'=', 0, 0);
         const QString value = option.section(u'=', 1);
-        if (matchesWhole(option, "rw|exec|nosuid|nodev|mode=[01]?777|size=0+[kmgKMG]?"))
+        if (matchesWhole(
+                option, "rw|exec|nosuid|nodev|defaults|(no|rel|nodir)?atime|mode=[01]?777|size=0+["
+                        "kmgKMG]?"))
             continue;
         if (!w.context.isPortable && matchesWhole(option, R"(size=\d+[kmgKMG]?)"))
             source["sizeLimit"] = QString::number(w.context.bytes(at.make(value)));
@@ -97,7 +99,7 @@ QJsonObject tmpfsSource(Workload &w, const Value &at, const QStringList &options
             !w.context.isPortable && matchesWhole(option, R"(mode=0?[0-7]{1,4}|[ug]id=\d{1,9})"))
             access[name] = value.toInt(nullptr, name == u"mode" ? 8 : 10);
         else
-            w.context.warn(at, "The tmpfs option " + option + " is not supported");
+            w.context.refuse(at, "The tmpfs option " + option + " is not supported");
     }
     if (!access.isEmpty())
         kube::setEntry(w.options, "tmpfs", QString::number(w.volumes.size()), access);

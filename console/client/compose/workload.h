@@ -14,6 +14,7 @@ struct Survey {
     QSet<QString> awaited; ///< services that another one waits for to complete
     QSet<QString> needed;  ///< services that another one depends on in any way
     QSet<QString> checked; ///< services that another one waits for to be healthy
+    QSet<QString> lenders; ///< services that another one names in `volumes_from`
     QMap<QString, QStringList> linkAliases;
     QMap<QString, int> volumeMounts;
     QSet<QString> writablePaths;
@@ -74,6 +75,14 @@ void append(QJsonObject &object, std::string_view path, const QJsonValue &value)
 QString jsonText(const QJsonObject &object);
 
 void convertContainer(Workload &workload);
+/// An entry of `security_opt`.
+void convertSecurityOption(Workload &workload, const Value &option);
+/// `post_start` and `pre_stop`. It follows convertContainer().
+void convertHooks(Workload &workload);
+/// `deploy.placement`. It follows convertStorage().
+void convertPlacement(Workload &workload);
+/// Kubernetes' name for an architecture, such as amd64 for x86_64. Other text stays as it is.
+QString architectureName(const QString &name);
 /// Returns the name of the image.
 QString convertBuild(Workload &workload);
 /// Whether the services get a `hostname` that is no DNS label as it is written.

@@ -13,6 +13,8 @@ inline constexpr const char *kDefaultsMark = "quarterdeck/docker-defaults";
 inline constexpr const char *kHostMark = "quarterdeck/docker-host";
 /// `dns` applies, and env files are read as by Docker.
 inline constexpr const char *kSettingsMark = "quarterdeck/compose-settings";
+/// No setting that affects data, placement or confinement was left out; see compose_settings.h.
+inline constexpr const char *kStrictMark = "quarterdeck/strict-settings";
 
 inline bool hasMark(const QJsonObject &object, const char *mark)
 {
@@ -26,7 +28,7 @@ inline void addMarks(QJsonObject &object)
         kube::setEntry(object, "metadata.annotations", kDefaultsMark, "on");
     if (kind != u"Service")
         return;
-    for (const char *mark : {kDefaultsMark, kHostMark, kSettingsMark})
+    for (const char *mark : {kDefaultsMark, kHostMark, kSettingsMark, kStrictMark})
         kube::setEntry(object, "metadata.annotations", mark, "on");
 }
 

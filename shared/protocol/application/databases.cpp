@@ -2,6 +2,7 @@
 #include "shared/protocol/application/databases.h"
 
 #include "shared/formats/kube/compose_pod.h"
+#include "shared/formats/kube/compose_runtime.h"
 #include "shared/formats/kube/image_volume.h"
 #include "shared/protocol/application/workloads.h"
 
@@ -75,7 +76,9 @@ std::optional<api::DataDirectory> locate(
 {
     const QJsonObject container = applications::mainContainerOf(workload);
     QMap<QString, api::DataDirectory> mounts;
-    for (const QString &target : ownClaim.isEmpty() ? QStringList() : imageVolumes)
+    const QStringList anonymous = kube::stringsAt(
+        kube::composepod::optionsOf(deploy::podOf(workload)), kube::composepod::kAnonymousVolumes);
+    for (const QString &target : ownClaim.isEmpty() ? QStringList() : imageVolumes + anonymous)
         mounts[target] = {
             ownClaim, {}, kube::composepod::imageVolumeName(stringAt(container, "name"), target)};
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // What a deployment prunes, and what a removal deletes and keeps.
+#include "shared/formats/kube/compose_runtime.h"
 #include "shared/formats/kube/compose_sharing.h"
 #include "shared/formats/kube/status.h"
 #include "shared/protocol/planning/history.h"
@@ -61,6 +62,8 @@ QStringList externalClaimsOf(const QList<QJsonObject> &objects)
     for (const QJsonObject &object : objects) {
         if (stringAt(object, "kind") == kClaimKind)
             names.removeAll(stringAt(object, "metadata.name"));
+        for (const QString &claim : kube::composepod::borrowedClaimsOf(podOf(object)))
+            names.removeAll(claim);
     }
     return names;
 }

@@ -5,6 +5,7 @@
 #include "shared/formats/kube/compose_marks.h"
 #include "shared/formats/kube/compose_names.h"
 #include "shared/formats/kube/compose_options.h"
+#include "shared/formats/kube/compose_settings.h"
 #include "shared/formats/kube/yaml.h"
 #include "shared/protocol/application/earlier_choices.h"
 #include "shared/protocol/application/record.h"
@@ -157,6 +158,85 @@ QStringList changingVariables(const StoredProject &project)
     return names;
 }
 
+/// The values at a path of compose_settings.h that are not empty, each with its keys.
+// NOLINTNEXTLINE(misc-no-recursion): as deep as the path
+QList<std::pair<QStringList, QJsonValue>>
+settingsAt(const QJsonValue &value, const QStringList &path, const QStringList &keys = {})
+{
+    if (path.isEmpty()) {
+        const bool isEmpty = value.isUndefined() || value.isNull() || value == "" ||
+                             value == QJsonArray() || value == QJsonObject();
+        return isEmpty ? QList<std::pair<QStringList, QJsonValue>>()
+                       : QList{std::pair{keys, value}};
+    }
+    if (path[0] != u"*")
+        return settingsAt(value[path[0]], path.mid(1), keys + path.first(1));
+    QList<std::pair<QStringList, QJsonValue>> found;
+    for (const QJsonValue item : value.toArray())
+        found += settingsAt(item, path.mid(1), keys);
+    for (const QString &key : value.toObject().keys())
+        found += settingsAt(value[key], path.mid(1), keys + QStringList(key));
+    return found;
+}
+
+/// Of a single value; empty for a list or mapping.
+QString settingText(const QJsonValue &value)
+{
+    return value.isArray() || value.isObject() ? QString() : value.toVariant().toString();
+}
+
+/// As SERVICE.SETTING or SECTION.NAME.SETTING, those that were ignored and are now refused.
+QStringList refusedSettings(const StoredProject &project)
+{
+    const bool isEarlier = std::ranges::any_of(project.objects, [&](const QJsonObject &object) {
+        return project.lacks(stringAt(object, "metadata.name"), compose::kStrictMark);
+    });
+    QStringList found;
+    for (const QJsonObject &file : project.files) {
+        for (const auto &[path, advice, exceptions] : compose::kRefusedSettings) {
+            for (const auto &[keys, value] : settingsAt(file, QString(path).split(u'/'))) {
+                const QString text = settingText(value);
+                const bool mayWork =
+                    *exceptions != '\0' &&
+                    (text.isEmpty() || text.contains(u'$') || matchesWhole(text, exceptions));
+                const bool isOfService = keys[0] == u"services";
+                const bool isDeployed =
+                    isOfService ? project.lacks(compose::objectName(keys[1]), compose::kStrictMark)
+                                : isEarlier;
+                if (isDeployed && !mayWork)
+                    found += keys.mid(isOfService ? 1 : 0).join(u'.');
+            }
+        }
+    }
+    found.removeDuplicates();
+    return found;
+}
+
+/// Those of a service that releases up to 0.5 ignored, and that now apply.
+QStringList settingsIgnoredUntilStrict(const QJsonObject &service)
+{
+    static constexpr std::pair<const char *, const char *> kPatterns[] = {
+        {"cpu_quota", ".*"},
+        {"deploy/placement", ".*"},
+        {"group_add/*", R"(.*\D.*)"},
+        {"ipc", "host"},
+        {"post_start", ".*"},
+        {"pre_stop", ".*"},
+        {"security_opt/*", "seccomp[:=](?!unconfined|builtin).*|label[:=](?!disable).*"},
+        {"volumes/*", ".*:.*[:,]r?shared(,.*)?"},
+        {"volumes/*/bind/create_host_path", "false"},
+        {"volumes/*/bind/propagation", "r?shared"},
+        {"volumes_from", ".*"}};
+    QStringList found;
+    for (const auto &[path, pattern] : kPatterns) {
+        for (const auto &[keys, value] : settingsAt(service, QString(path).split(u'/'))) {
+            if (matchesWhole(settingText(value), pattern))
+                found += keys.join(u'.');
+        }
+    }
+    return found;
+}
+
 /// As SERVICE.SETTING, those that were ignored with a warning.
 QStringList startingSettings(const StoredProject &project)
 {
@@ -181,6 +261,10 @@ QStringList startingSettings(const StoredProject &project)
             const QJsonValue value = valueAt(service, setting);
             if (!value.isUndefined() && !value.isNull() && project.lacks(name, mark) &&
                 !(hasResolver && QLatin1String(setting).startsWith(u"dns")))
+                found += name + u'.' + setting;
+        }
+        for (const QString &setting : settingsIgnoredUntilStrict(service)) {
+            if (project.lacks(name, compose::kStrictMark))
                 found += name + u'.' + setting;
         }
         for (const QJsonValue use : objectAt(service, "networks")) {
@@ -211,6 +295,10 @@ Findings checkProject(const QString &key, const StoredProject &project)
     add("compose-settings", startingSettings(project),
         "From the next deployment, these settings apply, which are ignored now: %1",
         "Remove those that must not apply, and deploy the project");
+    add("compose-refused", refusedSettings(project),
+        "The next deployment is refused, also from Git, for these settings, which are ignored now: "
+        "%1",
+        "Remove them, and deploy the project");
 
     QStringList keys;
     for (const QJsonObject &file : project.files)

@@ -4,7 +4,7 @@
 #include "agent/kube/kinds/replication.h"
 #include "shared/base/shutdown.h"
 #include "shared/formats/kube/compose_mounts.h"
-#include "shared/formats/kube/compose_options.h"
+#include "shared/formats/kube/compose_runtime.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/pod.h"
 
@@ -24,12 +24,13 @@ QJsonObject withClaimVolume(QJsonObject pod, const QString &volume, const QStrin
     return pod;
 }
 
-/// Replicas never share a claim of their own.
+/// Replicas never share a claim of their own. Other services may, through `volumes_from`.
 bool isClaimFree(const State &state, const Plan &plan, const Object &claim)
 {
     const auto isUser = [&](const ObjectPtr &pod) {
         return !pod->deleting && !isPodTerminal(pod->json) &&
-               kinds::claimsOf(pod->json).contains(claim.key);
+               kinds::claimsOf(pod->json).contains(claim.key) &&
+               !composepod::borrowedClaimsOf(pod->json).contains(claim.key.name);
     };
     const auto isPlanned = [&](const Action &action) {
         return action.type == Action::Type::Create &&

@@ -3,7 +3,8 @@
 
 #include "agent/kube/kinds/storage.h"
 #include "shared/formats/kube/compose_addresses.h"
-#include "shared/formats/kube/compose_options.h"
+#include "shared/formats/kube/compose_runtime.h"
+#include "shared/formats/kube/docker_view.h"
 #include "shared/protocol/deployment/plan.h"
 
 namespace qd::kube::kubelet {
@@ -92,15 +93,26 @@ QList<DeviceRequest> takeDevices(ContainerPlan &plan)
     return devices;
 }
 
-QJsonObject withoutNetworkGuard(const QJsonObject &pod, QJsonObject container)
+QString takeHooks(nativeruntime::Process &process)
 {
+    const QString prefix = composepod::kHooksVariable + QStringLiteral("=");
+    for (qsizetype i = 0; i < process.environment.size(); ++i) {
+        if (process.environment[i].startsWith(prefix))
+            return process.environment.takeAt(i).mid(prefix.size());
+    }
+    return {};
+}
+
+QJsonObject withoutGuards(const QJsonObject &pod, QJsonObject container)
+{
+    QStringList guards{composepod::kSettingsGuard, dockerview::kGuard};
     const QJsonObject options = composepod::optionsOf(pod);
-    if (std::ranges::none_of(
+    if (std::ranges::any_of(
             composepod::kGuardedOptions, [&options](auto key) { return options.contains(key); }))
-        return container;
+        guards += composepod::kSharedNetworkGuard;
     QJsonArray sources;
     for (const QJsonObject &source : objectsAt(container, "envFrom")) {
-        if (stringAt(source, "configMapRef.name") != QLatin1String(composepod::kSharedNetworkGuard))
+        if (!guards.contains(stringAt(source, "configMapRef.name")))
             sources += source;
     }
     container["envFrom"] = sources;

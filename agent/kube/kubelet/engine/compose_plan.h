@@ -29,8 +29,10 @@ bool hasStoppingPredecessor(
 /// Removes the mounts that stand for devices.
 QList<DeviceRequest> takeDevices(ContainerPlan &plan);
 
-/// The container without its reference to composepod::kSharedNetworkGuard, if the pod has an
-/// option that needs it.
-QJsonObject withoutNetworkGuard(const QJsonObject &pod, QJsonObject container);
+/// Removes composepod::kHooksVariable, and returns its value.
+QString takeHooks(nativeruntime::Process &process);
+
+/// The container without its references to the ConfigMaps that keep it off older nodes.
+QJsonObject withoutGuards(const QJsonObject &pod, QJsonObject container);
 
 } // namespace qd::kube::kubelet

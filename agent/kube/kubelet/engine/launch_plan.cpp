@@ -5,7 +5,7 @@
 #include "agent/kube/core/settings.h"
 #include "agent/kube/kubelet/engine/pod_machine.h"
 #include "shared/base/string_utils.h"
-#include "shared/formats/kube/compose_options.h"
+#include "shared/formats/kube/compose_runtime.h"
 #include "shared/formats/kube/quantity.h"
 
 #include <algorithm>
@@ -118,6 +118,7 @@ Result<QList<VolumeMount>>
 plannedMounts(const QJsonObject &pod, const QJsonObject &container, const Variables &variables)
 {
     const QList<QJsonObject> volumes = objectsAt(pod, "spec.volumes");
+    const QStringList shared = stringsAt(composepod::optionsOf(pod), composepod::kSharedMounts);
     QList<VolumeMount> mounts;
     for (const QJsonObject &mount : objectsAt(container, "volumeMounts")) {
         const auto volume = std::ranges::find_if(volumes, [&mount](const QJsonObject &one) {
@@ -140,14 +141,16 @@ plannedMounts(const QJsonObject &pod, const QJsonObject &container, const Variab
                 QStringLiteral(
                     "the subPath of volumeMount \"%1\" must be a relative path without '..'")
                     .arg(stringAt(mount, "name")));
+        const bool sharesMounts =
+            (stringAt(mount, "mountPropagation") == u"Bidirectional" &&
+             boolAt(container, "securityContext.privileged")) ||
+            (volume->contains(u"hostPath") && shared.contains(stringAt(mount, "name")));
         mounts.append(
             {*volume, subPath, *target,
              boolAt(mount, "readOnly") || isProjected(*volume) ||
                  boolAt(*volume, "persistentVolumeClaim.readOnly") ||
                  boolAt(*volume, "nfs.readOnly") || boolAt(*volume, "csi.readOnly"),
-             stringAt(mount, "mountPropagation") == u"HostToContainer",
-             stringAt(mount, "mountPropagation") == u"Bidirectional" &&
-                 boolAt(container, "securityContext.privileged")});
+             stringAt(mount, "mountPropagation") == u"HostToContainer", sharesMounts});
     }
     return mounts;
 }
@@ -335,6 +338,11 @@ Result<ContainerPlan> planContainer(
     launch->inputOnce = boolAt(container, "stdinOnce");
     launch->terminal = boolAt(container, "tty");
     return ContainerPlan{*launch, *mounts};
+}
+
+bool requiresNonRoot(const QJsonObject &pod, const QJsonObject &container)
+{
+    return boolAt(effectiveSecurity(pod, container), "runAsNonRoot");
 }
 
 QString podSlice(const QString &uid)

@@ -37,6 +37,8 @@ Result<ContainerPlan> planContainer(
     const PodInputs &inputs, const QJsonObject &container, const QJsonObject &image,
     const NodeFacts &node);
 
+bool requiresNonRoot(const QJsonObject &pod, const QJsonObject &container);
+
 QString podSlice(const QString &uid);
 /// The CPUWeight= for a request. One CPU has a unit's default weight.
 int cpuWeightFor(qint64 millicores);

@@ -3,7 +3,7 @@
 
 #include "agent/containers/native/record.h"
 #include "shared/base/shutdown.h"
-#include "shared/formats/kube/json.h"
+#include "shared/formats/kube/compose_runtime.h"
 
 namespace qd::kube::kubelet {
 
@@ -12,7 +12,8 @@ namespace qd::kube::kubelet {
 inline nativeruntime::PodMember
 withNodeStop(nativeruntime::PodMember member, const QJsonObject &pod)
 {
-    const qint64 seconds = integerAt(pod, "spec.terminationGracePeriodSeconds", member.stopSeconds);
+    const qint64 seconds = composepod::stopSecondsOf(
+        pod, integerAt(pod, "spec.terminationGracePeriodSeconds", member.stopSeconds));
     member.stopSeconds = int(std::clamp<qint64>(seconds, 1, nodestop::kMaxGraceSeconds));
     member.stopLevel =
         std::clamp(annotationOf(pod, nodestop::kLevelAnnotation).toInt(), 0, nodestop::kMaxLevel);
