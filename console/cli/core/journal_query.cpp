@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/core/journal_query.h"
 
+#include "console/cli/core/confirm.h"
 #include "console/client/logs/log_times.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/unitfile/time_span.h"
@@ -126,6 +127,7 @@ QList<Option> journalOptions()
          "delete the oldest archived files until usage is below BYTES, e.g. 500M"},
         {"vacuum-time", "SPAN", "delete archived files older than SPAN, e.g. 2weeks"},
         {"vacuum-files", "N", "keep only N archived files", {}, {}, true},
+        consentOption(),
         {"rotate", {}, "archive the active journal files and start new ones"},
         {"pager-end", {}, "show the last 1,000 entries", QLatin1Char('e')},
         {"no-pager", {}, "no effect: a pager is never used"},

@@ -10,7 +10,9 @@
 #include "shared/protocol/api/methods/cluster.h"
 #include "shared/protocol/api/methods/fleet.h"
 #include "shared/protocol/api/methods/health.h"
+#include "shared/protocol/api/methods/journal.h"
 #include "shared/protocol/api/methods/mesh.h"
+#include "shared/protocol/api/methods/migration.h"
 #include "shared/protocol/api/methods/trash.h"
 #include "shared/protocol/api/methods/volumes.h"
 #include "shared/protocol/health/wording.h"
@@ -103,6 +105,14 @@ Task<Losses> lossesOfBackupDeletion(Client &client, QString id)
     co_return losses;
 }
 
+Result<Losses> lossesOfVacuum(const QCborMap &request)
+{
+    QD_TRY_ASSIGN(limits, api::fromCbor<api::JournalVacuum>(request));
+    if (limits->size <= 0 && limits->files <= 0 && limits->age <= 0) // it only rotates
+        return Losses();
+    return Losses("The archived logs beyond this limit will be deleted permanently.");
+}
+
 } // namespace
 
 Task<Losses> lossesOf(Client &client, QString method, QCborMap request)
@@ -130,6 +140,10 @@ Task<Losses> lossesOf(Client &client, QString method, QCborMap request)
             "keep running. Nodes then serve the ports 7443 and 6443 on all their addresses. Every "
             "node needs wireguard-tools, and the UDP ports 51871 and 51872. This cannot be "
             "undone.");
+    if (is(api::kStoreMigrate))
+        co_return Losses("The cluster moves to the external etcd for good.");
+    if (is(api::kJournalVacuum))
+        co_return lossesOfVacuum(request);
     Q_ASSERT(!api::mayNeedConsent(method));
     co_return Losses();
 }

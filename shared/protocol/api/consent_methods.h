@@ -12,8 +12,9 @@ inline constexpr QLatin1String kConsentField("yes");
 /// whether a given request does.
 inline bool mayNeedConsent(const QString &method)
 {
-    static const QStringList methods{"backup.delete", "mesh.enable", "node.drain",
-                                     "node.remove",   "trash.empty", "volume.acceptLoss"};
+    static const QStringList methods{"backup.delete", "journal.vacuum",   "mesh.enable",
+                                     "node.drain",    "node.remove",      "store.migrate",
+                                     "trash.empty",   "volume.acceptLoss"};
     return methods.contains(method);
 }
 

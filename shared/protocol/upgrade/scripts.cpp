@@ -123,7 +123,8 @@ QStringList unconsentedCallsIn(const QString &source)
     const QString code = codeOfScript(QStringView(source).left(kMaxScriptLength));
     if (hasPattern(code, R"(\byes ?:)"))
         return {};
-    const QString calls = R"(\.(acceptLoss|backup\.delete|drain|mesh\.enable|node\.remove|)"
+    const QString calls = R"(\.(acceptLoss|backup\.delete|drain|journal\.vacuum|mesh\.enable|)"
+                          R"(node\.remove|store\.migrate|)"
                           R"(provision\.(?:replace|reset)|removeNode|trash\.empty) ?\()";
     QStringList names = capturedNames(code, calls).values();
     names.sort();

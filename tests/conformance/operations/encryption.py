@@ -256,7 +256,7 @@ class OnExternalEtcd(EncryptionCase):
     def test_2_the_migration_removes_the_plaintext_from_etcds_keys(self):
         agent = self.agent(23)
         start_unencrypted(agent)
-        self.ctl(agent, "store", "migrate", *self.etcd.flags("/old"))
+        self.ctl(agent, "store", "migrate", "--yes", *self.etcd.flags("/old"))
         self.create_secret(agent)
         self.assertIn(PASSWORD, self.etcd.ctl("get", "--prefix", "/old").stdout)
         agent.stop(keep=True)

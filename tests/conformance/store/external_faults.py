@@ -89,7 +89,8 @@ class ExternalFaults(Case):
         cluster.ctl("store", "set", "--ttl", "600", "/lock", "held")
 
         # The agent tries each endpoint once, so several outlast the stall.
-        run = cluster.ctl("store", "migrate", "--etcd-endpoints", ",".join([relay.url] * 8), check=False, timeout=120)
+        run = cluster.ctl("store", "migrate", "--yes", "--etcd-endpoints", ",".join([relay.url] * 8),
+                          check=False, timeout=120)
         self.assertEqual((run.returncode, "The migration was undone" in run.stderr), (1, True), run.stderr)
         self.assertTrue(relay.has_stalled)
         for node in (1, 2):
@@ -242,7 +243,7 @@ class PodsMoveToEtcd(KubeCase):
         for node in (1, 2):
             self.api.create(pod(f"before-{node}", nodeName=f"node-{node}"))
         before = [self.wait_ready(f"before-{node}") for node in (1, 2)]
-        self.cluster.ctl("store", "migrate", *self.etcd.flags(), timeout=180)
+        self.cluster.ctl("store", "migrate", "--yes", *self.etcd.flags(), timeout=180)
         self.etcd.kill()
         self.cluster.restart_agent(1)
         wait_for(lambda: self.cluster.agent_log(1).count("on the external etcd") == 2, 20, "the agent's start")

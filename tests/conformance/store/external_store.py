@@ -56,7 +56,7 @@ class ExternalStore(Case):
         return {member["name"]: member["state"] for member in members}
 
     def migrate(self, *flags):
-        return self.cluster.ctl("store", "migrate", *flags, check=False, timeout=180)
+        return self.cluster.ctl("store", "migrate", "--yes", *flags, check=False, timeout=180)
 
     def assert_refused(self, run, text):
         self.assertEqual(run.returncode, 1, run.stderr)

@@ -379,7 +379,8 @@ class NodeUnits(QdctlCase):
                      "an entry in the file")
             self.expect(DONE, "journal", "--rotate", "--node", self.other)
         self.assertGreaterEqual(len(closed()), 2)
-        self.assertRegex(self.expect(DONE, "journal", "--vacuum-files", "1", "--node", self.other).stdout,
+        self.assertIn("pass --yes", self.expect(FAILED, "journal", "--vacuum-files", "1", "--node", self.other).stderr)
+        self.assertRegex(self.expect(DONE, "journal", "--vacuum-files", "1", "--yes", "--node", self.other).stdout,
                          rf"^{self.other}: freed [\d.]+[KM] of archived journals\.\n$")
         self.assertEqual(len(closed()), 1)
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/invocation.h"
+#include "console/cli/core/confirm.h"
 #include "console/cli/core/live_rows.h"
 #include "shared/protocol/api/methods/cluster.h"
 #include "shared/protocol/api/methods/migration.h"
@@ -96,10 +96,12 @@ void migrateStore(Invocation &run)
         return run.wrongUsage(QStringLiteral("--etcd-endpoints is required."));
     session::CallOptions options;
     options.deadlineMs = kMigrateMs;
-    run.then(
-        run.call(api::kStoreMigrate, request, options), [&run](const api::MigrationReport &report) {
-            run.keep(std::make_unique<SwitchWatch>(run, report));
-        });
+    const auto watch = [&run](const api::MigrationReport &report) {
+        run.keep(std::make_unique<SwitchWatch>(run, report));
+    };
+    withConsent(run, api::kStoreMigrate.name, api::toMap(request), "Migrate?", [=, &run] {
+        run.then(run.call(api::kStoreMigrate, request, options), watch);
+    });
 }
 
 } // namespace
@@ -117,6 +119,7 @@ Applet storeMigrateApplet()
     applet.options = kEtcdOptions;
     applet.options.append(
         {"wait", "SECONDS", "time to wait for the agents (default: 60)", {}, {}, true});
+    applet.options.append(consentOption());
     applet.examples = QStringList{"qdctl store migrate --etcd-endpoints http://10.0.0.5:2379"};
     applet.exits = QStringList{"1 the migration was refused, or a node has not switched"};
     applet.run = migrateStore;

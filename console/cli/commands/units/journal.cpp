@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/commands/units/journal.h"
 
+#include "console/cli/core/confirm.h"
 #include "console/cli/core/journal_place.h"
 #include "console/cli/core/journal_query.h"
 #include "console/cli/core/use_text.h"
 #include "console/client/logs/cluster_log.h"
 #include "console/client/logs/journal_lists.h"
 #include "shared/base/clock.h"
+#include "shared/protocol/api/methods/journal.h"
 
 namespace qd::cli {
 namespace {
@@ -173,7 +175,7 @@ void tellUsage(Invocation &run, const QStringList &nodes)
         });
 }
 
-void vacuum(Invocation &run, const QStringList &nodes, const logs::Vacuum &what)
+void printVacuum(Invocation &run, const QStringList &nodes, const logs::Vacuum &what)
 {
     const bool removes = what.size > 0 || what.files > 0 || what.ageUs > 0;
     printEach<qint64>(
@@ -186,6 +188,14 @@ void vacuum(Invocation &run, const QStringList &nodes, const logs::Vacuum &what)
                 run.out().line(QStringLiteral("%1: freed %2 of archived journals.")
                                    .arg(node.name, bytesText(double(bytes))));
         });
+}
+
+void vacuum(Invocation &run, const QStringList &nodes, const logs::Vacuum &what)
+{
+    const api::JournalVacuum request{what.rotate, what.size, what.files, what.ageUs};
+    withConsent(run, api::kJournalVacuum.name, api::toMap(request), "Delete them?", [=, &run] {
+        printVacuum(run, nodes, what);
+    });
 }
 
 void listValues(Invocation &run, const QStringList &nodes, const QString &field)
