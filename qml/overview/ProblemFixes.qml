@@ -25,7 +25,7 @@ RequestDialog {
         [qsTr("Open settings"), "site.checkpoint", "autonomy"],
         [qsTr("Open settings"), "encryption.key encryption.pending", "encryption"],
         [qsTr("Open settings"), "address.down address.pending", "address"],
-        [qsTr("Open settings"), "ingress.down ingress.stale ingress.route", "ingress"],
+        [qsTr("Open settings"), "ingress.down ingress.open ingress.stale ingress.route", "ingress"],
         [qsTr("Open settings"), "tls.failed tls.expiring", "tlsCertificate"],
         [qsTr("Open settings"), "logs.export metrics.failed", "monitoring"],
         [qsTr("Manage volumes"), "volume.lost volume.move volume.fenced volume.usage "

@@ -77,7 +77,7 @@ void LocalhostPorts::set(const Service &service)
     const bool wasServed = m_services.erase(service.key) > 0;
     for (const ServicePort &port : service.ports) {
         quint16 number = port.published;
-        if (number == 0 && !service.externalIps.empty())
+        if (number == 0 && !service.externalIps.empty() && !port.isClosed)
             number = port.port;
         if (number == 0 && service.isPublished)
             number = port.nodePort;

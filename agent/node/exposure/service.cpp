@@ -57,7 +57,7 @@ QList<Listener> serviceListeners(const operations::Context &context)
             const QString reason = "Service " + service.key.ns + u'/' + service.key.name +
                                    (isServing ? "" : ", once it has a ready pod");
             const auto add = [&](int number, const QHostAddress &address, Listener::Path path) {
-                if (number != 0)
+                if (number != 0 && !port.isClosed)
                     listeners.append({protocol, number, address, reason, path, service.allowed});
             };
             for (const network::Ipv4 address : service.externalIps)

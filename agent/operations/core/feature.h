@@ -38,6 +38,16 @@ public:
 
     /// Ignores null.
     void add(FeaturePtr feature);
+    /// Null if this node does not run it.
+    template <class T>
+    T *find() const
+    {
+        for (const FeaturePtr &feature : m_all) {
+            if (auto *const found = dynamic_cast<T *>(feature.get()))
+                return found;
+        }
+        return nullptr;
+    }
     QList<HealthProblem> problems() const;
     QList<HealthProblem> advice() const;
     QList<Sample> samples() const;

@@ -9,6 +9,7 @@
 #include "agent/operations/deployments/databases.h"
 #include "agent/operations/deployments/service.h"
 #include "agent/operations/deployments/upgrade_pod.h"
+#include "agent/operations/ingress/service.h"
 #include "agent/operations/volumes/engine/replacement_plan.h"
 #include "agent/operations/volumes/engine/target_choice.h"
 #include "agent/operations/volumes/replacements.h"
@@ -88,6 +89,15 @@ describeCopy(const State &state, const api::AppVolumes &request, const Backup &b
 
 } // namespace
 
+Task<QJsonObject>
+routeStatus(const operations::Features *all, QString ns, QString restricted, QString probed)
+{
+    const deploy::RouteQuery query{
+        ns, restricted.split(u',', Qt::SkipEmptyParts), probed.split(u',', Qt::SkipEmptyParts)};
+    QD_CO_TRY_ASSIGN(faults, co_await ingress::routeFaultsOf(all, query));
+    co_return QJsonObject{{"routes", api::toMap(*faults).toJsonObject()}};
+}
+
 void AgentTarget::startWatching()
 {
     const auto note = [this](const Change &change) {
@@ -132,6 +142,12 @@ Task<QJsonObject> AgentTarget::send(Request request)
         {"DELETE", Method::Delete}};
     if (request.path.startsWith(deploy::kDeploymentsPath)) {
         QD_CO_TRY_ASSIGN(reader, co_await m_setup.authors.verify(m_setup.author));
+        const StringMap asked(
+            std::map<QString, QString>(request.query.cbegin(), request.query.cend()));
+        if (asked.contains("probed"))
+            co_return co_await routeStatus(
+                &m_setup.context.features, m_setup.plan.application.ns, asked["restricted"],
+                asked["probed"]);
         co_return m_setup.status(*reader, !request.query.isEmpty());
     }
     const Context &context = m_setup.context.kubernetes;

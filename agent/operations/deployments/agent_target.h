@@ -15,6 +15,10 @@ scopeOf(const kube::server::User &user, const QString &ns, const QString &name)
     return {ns, name, user.groups.contains(u"quarterdeck:admin")};
 }
 
+/// The response to a GET of deploy::kDeploymentsPath with a deploy::RouteQuery.
+Task<QJsonObject>
+routeStatus(const operations::Features *all, QString ns, QString restricted, QString probed);
+
 /// Passes each request to the API server's handlers, authenticated and authorized as the author.
 class AgentTarget final : public deploy::Target {
 public:

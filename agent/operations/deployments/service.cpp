@@ -148,6 +148,14 @@ public:
         if (!reads && !deploy::isApplicationName(from.ns, from.name))
             co_return fail(kube::badRequestError("Invalid name of an application"));
 
+        const QByteArray *const restricted = call->query.find("restricted");
+        const QByteArray *const probed = call->query.find("probed");
+        if (reads && restricted && probed) {
+            auto asking = routeStatus(&m_context.features, from.ns, *restricted, *probed);
+            QD_CO_TRY_ASSIGN(routes, co_await asking);
+            co_return kube::server::jsonResponse(200, *routes);
+        }
+
         const QByteArray *const id = call->query.find("id");
         Accepted accepted{recordNameOf(from.key(), id ? QString::fromUtf8(*id) : QString())};
         if (call->method == http::Method::Put) {

@@ -35,6 +35,8 @@ constexpr int kCompileDelayMs = 50;
 /// Notices changes of the membership, and expired certificates.
 constexpr int kRecompileMs = 15'000;
 constexpr int kFleetWaitMs = 500;
+constexpr std::chrono::seconds kCatchUpWait{10};
+constexpr std::chrono::milliseconds kCatchUpPollInterval{20};
 
 struct AddressClaim {
     QString request;
@@ -165,7 +167,7 @@ operations::Controller::Spec Controller::specFor(operations::Scope scope)
     return {
         .name = "ingress",
         .scope = scope,
-        .records = {&m_stored, &m_owners, &m_tables, &m_claim, &m_grant, &m_public},
+        .records = {&m_stored, &m_owners, &m_tables, &m_claim, &m_grant, &m_public, &m_unconfirmed},
         .isRelevant =
             [this](const auto &change) {
                 return isUsed() && (kinds.contains(change.kind()) || changesTraefik(change));
@@ -217,6 +219,34 @@ void Controller::wake()
 {
     m_leader.wake();
     m_follower.wake();
+}
+
+Task<> Controller::catchUp()
+{
+    QD_CO_TRY(co_await m_stored.sync());
+    QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
+    const quint64 lastBegun = m_begunCompilations;
+    wake();
+    for (const QDeadlineTimer deadline(kCatchUpWait); isUsed() && m_compilation <= lastBegun;) {
+        if (deadline.hasExpired())
+            co_return fail(code::deadline, "The routes are not compiled; see qdctl ingress status");
+        co_await sleepFor(kCatchUpPollInterval);
+    }
+    co_return {};
+}
+
+Result<Unconfirmed> Controller::unconfirmed() const
+{
+    QD_TRY_ASSIGN(stored, m_unconfirmed.get());
+    const QByteArray table = encodeTable(m_plan.table);
+    Unconfirmed next{digestOf(table), stored->hosts};
+    next.hosts.removeIf([this](auto each) { return !m_settings.nodes.contains(each.key()); });
+    for (const QString &node : m_settings.nodes) {
+        const QByteArray given = m_tables.all().value(node + "/ingress/table", table);
+        if (given != table) // one that cannot be read is replaced, and no node has loaded it
+            next.note(node, decodeTable(given).value_or(Table()), m_plan.table);
+    }
+    return next;
 }
 
 QString Controller::revision() const
@@ -299,6 +329,7 @@ Task<> Controller::reconcile(bool leads)
         QD_CO_TRY(co_await kubernetes.api.activate());
     }
     QD_CO_TRY_ASSIGN(owners, m_owners.get());
+    const quint64 compilation = ++m_begunCompilations;
     const QList<Source> sources =
         withWebhooks(
             ingressSources(kubernetes.state(), settings->classes.value_or(QStringList())),
@@ -322,6 +353,7 @@ Task<> Controller::reconcile(bool leads)
     if (leads)
         recordEvents(plan, sources);
     m_plan = std::move(plan);
+    m_compilation = compilation;
     m_compiledIndex = m_stored.indexOf();
     m_settings = describe(*settings);
     m_settingsRows.set(m_settings);
@@ -359,6 +391,12 @@ void Controller::recordEvents(const Plan &next, const QList<Source> &sources)
 Task<> Controller::publish(QList<Source> sources)
 {
     QList<store::WriteRequest> writes = tableWrites();
+    // Before the tables, from whose old content it follows.
+    QD_CO_TRY_ASSIGN(due, unconfirmed());
+    const Unconfirmed noted = m_unconfirmed.all().value({});
+    if (due->hosts != noted.hosts || (!due->hosts.isEmpty() && due->revision != noted.revision))
+        writes.prepend(replacement(
+            m_unconfirmed, {}, due->hosts.isEmpty() ? QByteArray() : kFormat.encode(*due)));
     // Before the routes, so that the next leader cannot give a served host to another namespace.
     if (m_settings.enabled && m_plan.owners.namespaces != m_owners.get()->namespaces)
         writes.prepend(replacement(m_owners, {}, kFormat.encode(m_plan.owners)));

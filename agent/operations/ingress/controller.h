@@ -4,6 +4,7 @@
 #include "agent/cluster/control/node_lookup.h"
 #include "agent/operations/certificates/manager.h"
 #include "agent/operations/ingress/engine/plan.h"
+#include "agent/operations/ingress/engine/unconfirmed.h"
 
 namespace qd::ingress {
 
@@ -18,6 +19,12 @@ public:
     /// Without the nodes that have left the cluster.
     IngressSettings describe(const Settings &settings) const;
     const Table &table() const { return m_plan.table; }
+    const QList<IngressRoute> &rows() const { return m_plan.rows; }
+    /// Ends once table() and rows() reflect every write that has been acknowledged.
+    Task<> catchUp();
+    const operations::Records<Unconfirmed> &storedUnconfirmed() const { return m_unconfirmed; }
+    /// As it will be once table() is published.
+    Result<Unconfirmed> unconfirmed() const;
     const QStringList &fullNamespaces() const { return m_plan.fullNamespaces; }
     /// Of table(); empty until that reflects the stored settings.
     QString revision() const;
@@ -45,6 +52,8 @@ private:
     certificates::Manager &m_certificates;
     control::NodeLookup m_nodes;
     quint64 m_compiledIndex = 0; ///< of the settings
+    quint64 m_begunCompilations = 0;
+    quint64 m_compilation = 0; ///< the number of the one that has made m_plan
     IngressSettings m_settings;
     Plan m_plan;
     QSet<QString> m_sourceNames;
@@ -57,6 +66,7 @@ private:
     operations::Records<QByteArray> m_claim;
     operations::Records<QByteArray> m_grant;
     operations::Records<QByteArray> m_public; ///< the index of settings that have had a public node
+    operations::Records<Unconfirmed> m_unconfirmed{m_context.agent.store, kUnconfirmedKey, kFormat};
     operations::Controller m_leader{m_context.runtime, specFor(operations::Scope::LeaderWithPods)};
     operations::Controller m_follower{m_context.runtime, specFor(operations::Scope::EveryNode)};
     operations::Controller m_withholder{m_context.runtime, withholdingSpec()};

@@ -15,34 +15,14 @@ namespace {
 /// Long enough for TCP to send a second SYN.
 constexpr std::chrono::milliseconds kReachTimeout{1500};
 
-/// A refusal shows that the machine is there.
-Task<> reach(QString server)
-{
-    // The task resumes inside the socket's signal.
-    const QScopedPointer<QTcpSocket, QScopedPointerDeleteLater> socket(new QTcpSocket);
-    socket->setProxy(QNetworkProxy::NoProxy);
-    auto connecting = fromCallback<void>([&](const auto &done) {
-        QObject::connect(socket.get(), &QTcpSocket::connected, [done] { done(Result<void>()); });
-        QObject::connect(
-            socket.get(), &QTcpSocket::errorOccurred, [done](QTcpSocket::SocketError why) {
-                done(
-                    why == QTcpSocket::NetworkError ? fail(code::unreachable, "No route")
-                                                    : Result<void>());
-            });
-        socket->connectToHost(server.section(u':', 0, 0), server.section(u':', 1).toUShort());
-    });
-    auto limited = withTimeout(std::move(connecting), kReachTimeout);
-    co_return co_await limited;
-}
-
 /// One refusal at the discard port, which no application notices, vouches for the whole node. A
 /// policy may drop that, so only silence at a server's own port counts against it.
 Task<> collectLost(QStringList servers, QSet<QString> *lost)
 {
     const QString discard = servers.first().section(u':', 0, 0) + ":9";
-    if (const auto refused = co_await reach(discard))
+    if (const auto refused = co_await knock(discard))
         co_return {};
-    auto all = runEach<void>(servers, reach);
+    auto all = runEach<bool>(servers, knock);
     QD_CO_TRY_ASSIGN(results, co_await all);
     for (const auto &[server, reached] : *results) {
         if (!reached)
@@ -52,6 +32,27 @@ Task<> collectLost(QStringList servers, QSet<QString> *lost)
 }
 
 } // namespace
+
+Task<bool> knock(QString server)
+{
+    // The task resumes inside the socket's signal.
+    const QScopedPointer<QTcpSocket, QScopedPointerDeleteLater> socket(new QTcpSocket);
+    socket->setProxy(QNetworkProxy::NoProxy);
+    auto connecting = fromCallback<bool>([&](const auto &done) {
+        QObject::connect(
+            socket.get(), &QTcpSocket::connected, [done] { done(Result<bool>(false)); });
+        QObject::connect(
+            socket.get(), &QTcpSocket::errorOccurred, [done](QTcpSocket::SocketError why) {
+                done(
+                    why == QTcpSocket::NetworkError
+                        ? fail(code::unreachable, "No route")
+                        : Result<bool>(why == QTcpSocket::ConnectionRefusedError));
+            });
+        socket->connectToHost(server.section(u':', 0, 0), server.section(u':', 1).toUShort());
+    });
+    auto limited = withTimeout(std::move(connecting), kReachTimeout);
+    co_return co_await limited;
+}
 
 RemoteServers remoteServersOf(const Table &table, const kube::State &state, const QString &self)
 {

@@ -17,5 +17,7 @@ using RemoteServers = QMap<QString, QSet<QString>>;
 RemoteServers remoteServersOf(const Table &table, const kube::State &state, const QString &self);
 /// Ends within a few seconds, and never fails.
 Task<QSet<QString>> findLostServers(RemoteServers servers);
+/// Whether the server, as "IP:PORT", refuses a connection. Fails if its machine does not respond.
+Task<bool> knock(QString server);
 
 } // namespace qd::ingress

@@ -9,6 +9,8 @@
 #include "agent/operations/ingress/engine/traffic.h"
 #include "agent/operations/ingress/forwards.h"
 #include "agent/operations/ingress/node_proxy.h"
+#include "agent/operations/ingress/port_closer.h"
+#include "agent/operations/ingress/route_check.h"
 #include "agent/store/client/operations.h"
 #include "shared/base/invalid.h"
 #include "shared/protocol/api/methods/ingress.h"
@@ -27,12 +29,14 @@ public:
 
     QList<HealthProblem> problems() const override
     {
-        return m_proxy.problems() + m_controller.problems() + m_certificates.problems();
+        return m_proxy.problems() + m_controller.problems() + m_routeCheck.problems() +
+               m_certificates.problems();
     }
     QList<operations::Sample> samples() const override
     {
         return m_proxy.samples() + m_controller.samples() + m_certificates.samples();
     }
+    RouteCheck &routeCheck() { return m_routeCheck; }
 
 private:
     Result<Settings> merged(Settings settings, const api::IngressEnable &request) const;
@@ -54,6 +58,8 @@ private:
     certificates::Manager m_certificates;
     Controller m_controller;
     ClassCheck m_classCheck{m_context, m_controller.storedSettings()};
+    PortCloser m_portCloser{m_context};
+    RouteCheck m_routeCheck{m_context, m_controller, m_proxy};
 };
 
 VoterService::VoterService(const operations::Context &context)
@@ -85,7 +91,18 @@ Task<> VoterService::forward(api::IngressForward request)
             route.backend.service != forwardKey(route.host).name)
             co_return fail(code::conflict, route.host + " already has another route");
     }
-    co_return co_await setForward(m_context.kubernetes, m_nodes, request);
+    QD_CO_TRY(co_await setForward(m_context.kubernetes, m_nodes, request));
+
+    const kube::Key key = forwardKey(request.host.toLower());
+    const deploy::RouteQuery query{key.ns, {key.name}};
+    for (const QDeadlineTimer deadline(kEnableWait);;) {
+        QD_CO_TRY_ASSIGN(faults, co_await m_routeCheck.faultsOf(query));
+        if (faults->unprotected.isEmpty())
+            co_return {};
+        if (deadline.hasExpired())
+            co_return fail(code::conflict, faults->unprotected);
+        co_await sleepFor(kEnablePollInterval);
+    }
 }
 
 Result<Settings> VoterService::merged(Settings settings, const api::IngressEnable &request) const
@@ -254,6 +271,14 @@ Task<> VoterService::checkChallenges(QStringList hosts)
 }
 
 } // namespace
+
+Task<deploy::RouteFaults> routeFaultsOf(const operations::Features *all, deploy::RouteQuery query)
+{
+    VoterService *const service = all->find<VoterService>();
+    if (!service)
+        co_return deploy::RouteFaults();
+    co_return co_await service->routeCheck().faultsOf(query);
+}
 
 operations::FeaturePtr start(const operations::Context &context)
 {

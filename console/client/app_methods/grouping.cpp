@@ -3,6 +3,7 @@
 
 #include "shared/base/host_port.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/restricted_ports.h"
 #include "shared/protocol/application/workloads.h"
 
 namespace qd::applications {
@@ -163,7 +164,7 @@ void Grouping::addUrls(Group &group, const QJsonObject &object) const
     const QStringList anyNode{nodeAddress, addressBook.value(0).address};
     const QString host =
         session::reachableHost(addressBook, balancers.isEmpty() ? anyNode : balancers);
-    for (const QJsonObject &port : objectsAt(object, "spec.ports")) {
+    for (const QJsonObject &port : kube::unclosedPortsOf(object)) {
         const auto number = quint16(port[balancers.isEmpty() ? "nodePort" : "port"].toInt());
         if (number > 0 && !host.isEmpty() && stringAt(port, "protocol") != u"UDP")
             group.urls += (number == 443 ? "https://" : "http://") + formatHostPort(host, number);

@@ -5,6 +5,7 @@
 #include "shared/formats/kube/compose_sharing.h"
 #include "shared/formats/kube/isolation.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/restricted_ports.h"
 #include "shared/formats/kube/status.h"
 
 namespace qd::applications {
@@ -45,7 +46,7 @@ QStringList entrancesOf(const Target &target, const QJsonObject &pod)
             continue;
         backends += stringAt(service, "metadata.name");
         const char *field = stringAt(service, "spec.type") == u"NodePort" ? "nodePort" : "port";
-        for (const QJsonObject &port : objectsAt(service, "spec.ports")) {
+        for (const QJsonObject &port : unclosedPortsOf(service)) {
             if (isolation::isPublished(service))
                 entrances += u':' + QString::number(integerAt(port, field));
         }

@@ -149,6 +149,20 @@ Result<void> checkRoutesRemain(const Draft &draft, const QList<Change> &changes)
     return {};
 }
 
+/// Another Kubernetes closes no port, and going back must stay possible.
+Task<QStringList> describeClosedPorts(Client client, Draft draft, QList<Change> changes)
+{
+    const Result<QStringList> warnings = checkBypasses(changes);
+    if (warnings && warnings->isEmpty())
+        co_return warnings;
+    QD_CO_TRY_ASSIGN(isQuarterdeck, co_await deploy::isQuarterdeck(client));
+    if (!*isQuarterdeck)
+        co_return QStringList();
+    if (!warnings && draft.isRollback)
+        co_return QStringList(warnings.error().text());
+    co_return warnings;
+}
+
 Task<bool> getsIsolation(Client client, Draft draft)
 {
     if (!matchesWhole(draft.definition.source.kind, "compose|form"))
@@ -325,6 +339,8 @@ Task<Proposal> propose(Client client, Draft draft)
         draft.services.isEmpty()) // the revision, which comes first, takes over
         plan->changes.append({Change::Delete, draft.kept, draft.kept});
     plan->warnings += draft.warnings + rendered->warnings + storeIn(plan->application, definition);
+    QD_CO_TRY_ASSIGN(closings, co_await describeClosedPorts(client, draft, plan->changes));
+    plan->warnings += *closings;
     plan->warnings += lostRestrictions(plan->changes) + databases::upgradeOffers(plan->changes);
     plan->warnings += renamedSecretWarnings(
         {draft.stored, draft.last.application.objects}, {definition, app.objects});
@@ -351,7 +367,8 @@ Task<Proposal> proposeChart(session::Client &session, deploy::Application releas
 {
     QD_CO_TRY_ASSIGN(plan, co_await deploy::planHelm(session, release));
     Proposal proposal{*plan, summarize(plan->changes)};
-    proposal.plan.warnings += lostRestrictions(plan->changes);
+    QD_CO_TRY_ASSIGN(closings, checkBypasses(plan->changes));
+    proposal.plan.warnings += *closings + lostRestrictions(plan->changes);
     proposal.helm = deploy::helmUpgrade(plan->application);
     co_return proposal;
 }

@@ -190,6 +190,7 @@ constexpr Spec kSpecs[] = {
     {"timeout", kTimePattern, "seconds, or a time such as 2h"},
     {"backend-protocol", "https?|h2c?|grpcs?", "http, https, h2c, h2, grpc or grpcs"},
     {"issuer", "cluster|none", "cluster or none"},
+    {"open-ports", R"([1-9]\d{0,4}(, ?[1-9]\d{0,4}){0,63})", "published ports, such as 8080,8443"},
     {"redirect", "https?://[!-~]{1,1016}", "an http or https URL"},
     {"ssl-redirect", "true|false", "true or false"}};
 

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/protocol/application/summary.h"
 
+#include "shared/base/invalid.h"
 #include "shared/formats/kube/isolation.h"
+#include "shared/formats/kube/restricted_ports.h"
 #include "shared/os/paths.h"
 #include "shared/protocol/application/workloads.h"
 #include "shared/protocol/deployment/steps.h"
@@ -137,16 +139,10 @@ QStringList hostsIn(const Objects &objects)
     return hosts;
 }
 
-/// Adds what restricts each route or Service of the object, in our words or ingress-nginx's.
+/// Adds what restricts each route or Service of the object.
 void addRestrictions(QMap<QString, QStringList> &all, const QJsonObject &object)
 {
-    QStringList kinds;
-    for (const QString &name : objectAt(object, "metadata.annotations").keys()) {
-        if (matchesWhole(name, ".*/auth-(secret|url)"))
-            kinds += "a login";
-        else if (matchesWhole(name, ".*/(allow|white|deny)-?list(-source-range)?"))
-            kinds += name.contains(u"/deny") ? "a deny list" : "an allow list";
-    }
+    QStringList kinds = restrictionsOf(object);
     if (!arrayAt(object, "spec.loadBalancerSourceRanges").isEmpty())
         kinds += "an allow list";
     if (matchesWhole(stringAt(object, "spec.type"), "LoadBalancer|NodePort"))
@@ -157,7 +153,60 @@ void addRestrictions(QMap<QString, QStringList> &all, const QJsonObject &object)
     }
 }
 
+QList<Bypass> bypassesAfter(const QList<Change> &changes)
+{
+    Objects after;
+    QString owner; // a new manifest may lack its namespace, which is that of its owner
+    for (const Change &change : changes) {
+        if (change.action != Change::Delete)
+            after += change.after.isEmpty() ? change.object : change.after;
+        if (owner.isEmpty())
+            owner = deploy::ownerOf(change.object);
+    }
+    return bypassesIn(after, owner.section(u'/', 0, 0));
+}
+
+QStringList reopenedPorts(const QList<Change> &changes)
+{
+    Objects before;
+    QSet<std::pair<QString, int>> open;
+    for (const Change &change : changes) {
+        before += change.before;
+        for (const QJsonObject &port : objectsAt(change.object, "spec.ports")) {
+            if (change.action != Change::Delete && isolation::isPublished(change.object))
+                open.insert({deploy::nameOf(change.object), port["port"].toInt()});
+        }
+    }
+    for (const Bypass &bypass : bypassesAfter(changes))
+        open.remove({deploy::nameOf(bypass.object), bypass.port});
+
+    QStringList warnings;
+    for (const Bypass &bypass : bypassesIn(before)) {
+        if (open.contains({deploy::nameOf(bypass.object), bypass.port}))
+            warnings += QStringLiteral("Port %1 is no longer closed by the restrictions of %2")
+                            .arg(QString::number(bypass.port), bypass.host);
+    }
+    return warnings;
+}
+
 } // namespace
+
+Result<QStringList> checkBypasses(const QList<Change> &changes)
+{
+    QStringList warnings;
+    for (const Bypass &bypass : bypassesAfter(changes)) {
+        const QString text =
+            bypass.canClose()
+                ? "Port %1 is closed, because it would avoid the restrictions of %2"
+                : "Port %1 of " + deploy::nameOf(bypass.object) +
+                      " is on its node's own address, where it avoids the restrictions of %2. "
+                      "Stop publishing it there";
+        warnings += QString(text + ". To keep it open, give that domain the option open-ports=%1")
+                        .arg(QString::number(bypass.port), bypass.host);
+        QD_TRY(require(bypass.canClose(), warnings.last()));
+    }
+    return warnings;
+}
 
 QStringList lostRestrictions(const QList<Change> &changes)
 {
@@ -178,7 +227,7 @@ QStringList lostRestrictions(const QList<Change> &changes)
                 warnings += subject + " is no longer restricted by " + kind;
         }
     }
-    return warnings;
+    return warnings + reopenedPorts(changes);
 }
 
 QList<SummaryLine> summarize(const QList<Change> &changes)

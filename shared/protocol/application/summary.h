@@ -15,7 +15,9 @@ struct SummaryLine {
 
 /// What a plan does to services, images, variables and domains. It has no variable's value. Pure.
 QList<SummaryLine> summarize(const QList<deploy::Change> &changes);
-/// A warning for each route or Service that stays, but loses its login or an address list.
+/// A warning for each route or port that stays, but loses its login or an address list.
 QStringList lostRestrictions(const QList<deploy::Change> &changes);
+/// A warning for each port that a restriction closes. Fails if one cannot be closed.
+Result<QStringList> checkBypasses(const QList<deploy::Change> &changes);
 
 } // namespace qd::definition

@@ -5,6 +5,7 @@
 #include "shared/formats/kube/status.h"
 #include "shared/protocol/deployment/claims.h"
 #include "shared/protocol/deployment/plain_values.h"
+#include "shared/protocol/deployment/routes.h"
 
 namespace qd::deploy {
 namespace {
@@ -472,6 +473,15 @@ struct Attempt {
         return await(awaited, settleMs);
     }
 
+    Task<bool> verifyWithRoutes()
+    {
+        const auto isReady = co_await verify();
+        if (!isReady || !*isReady || run.isRollingBack())
+            co_return isReady;
+        settlesAtMs = LLONG_MAX;
+        co_return co_await verifyRoutes(&target, changes, &run);
+    }
+
     Task<bool> start(const Step &step)
     {
         switch (step.kind) {
@@ -522,7 +532,7 @@ struct Attempt {
         case Step::Verify:
             break;
         }
-        return verify();
+        return verifyWithRoutes();
     }
 
     Task<bool> perform(Step step)

@@ -4,6 +4,7 @@
 #include "shared/formats/kube/compose_restarts.h"
 #include "shared/formats/kube/image_pins.h"
 #include "shared/formats/kube/status.h"
+#include "shared/protocol/deployment/routes.h"
 #include "shared/protocol/deployment/target.h"
 
 #include <QDateTime>
@@ -262,7 +263,7 @@ QString handleFailure(const Order &order, Execution &run, const Error &error)
         order.options.switchesData() && !order.options.restoresData &&
         std::ranges::count(steps.first(run.next), Step::Restore, &Step::kind) > 0;
     if ((!order.options.rollsBack && run.abortedBy.isEmpty() && !hasOnlyStopped) || hasSwitched ||
-        error.code == kInterrupted)
+        error.code == kInterrupted || error.code == kUnprotected)
         return phase::kFailed;
     if (!hasChanged || !existed) {
         record.notes += "There is nothing to roll back to";
@@ -482,7 +483,8 @@ void conclude(const Order &order, Execution &run, const Result<bool> &outcome, q
         end = run.isIncomplete      ? phase::kFailed
               : run.isRollingBack() ? phase::kRolledBack
                                     : phase::kSucceeded;
-    if (end == phase::kFailed && run.deployment.code != kInterrupted && order.action.isEmpty())
+    if (end == phase::kFailed && run.deployment.code != kInterrupted &&
+        run.deployment.code != kUnprotected && order.action.isEmpty())
         run.deployment.cause += wayBack(order, run);
     run.deployment.phase = end;
     run.deployment.finishedMs = nowMs;

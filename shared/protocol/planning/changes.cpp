@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/formats/kube/restricted_ports.h"
 #include "shared/protocol/planning/planner.h"
 
 #include "shared/base/invalid.h"
@@ -31,7 +32,10 @@ qsizetype applyRank(const QJsonObject &object)
     static const QString kinds = "Namespace CustomResourceDefinition ServiceAccount ClusterRole "
                                  "Role Secret ConfigMap PersistentVolumeClaim RoleBinding Service";
     static const QStringList first = kinds.split(u' ');
-    return std::ranges::find(first, stringAt(object, "kind")) - first.begin();
+    // A restriction closes its published ports before a pod serves them.
+    const QString kind = stringAt(object, "kind");
+    const bool restricts = kind == u"Ingress" && !kube::restrictionsOf(object).isEmpty();
+    return std::ranges::find(first, restricts ? first.last() : kind) - first.begin();
 }
 
 Result<void> prepare(Application &app)

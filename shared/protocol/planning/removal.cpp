@@ -2,6 +2,7 @@
 // What a deployment prunes, and what a removal deletes and keeps.
 #include "shared/formats/kube/compose_runtime.h"
 #include "shared/formats/kube/compose_sharing.h"
+#include "shared/formats/kube/restricted_ports.h"
 #include "shared/formats/kube/status.h"
 #include "shared/protocol/planning/history.h"
 #include "shared/protocol/planning/planner.h"
@@ -37,6 +38,7 @@ Task<> addEarlierObjects(Target *cluster, Plan *plan, QList<Revision> history, b
     }
     for (const QJsonObject &object : app.objects)
         candidates.remove(identityOf(object, app.ns));
+    const qsizetype firstRemoval = plan->changes.size();
     for (const QJsonObject &object : std::as_const(candidates)) {
         const auto served = co_await cluster->collectionOf(object);
         if (!served && served.error().code == code::badInput) // its kind is no longer served
@@ -47,6 +49,11 @@ Task<> addEarlierObjects(Target *cluster, Plan *plan, QList<Revision> history, b
         if (ownerOf(*stored) == app.ns + u'/' + app.name)
             addRemoval(*plan, *stored, withVolumes);
     }
+    // A closed port would open when its route is deleted, while the pods still drain.
+    std::stable_partition(
+        plan->changes.begin() + firstRemoval, plan->changes.end(), [](const Change &change) {
+            return !kube::annotationOf(change.before, kube::kClosedPortsAnnotation).isEmpty();
+        });
     co_return {};
 }
 

@@ -4,6 +4,7 @@
 #include "shared/formats/kube/node_role.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/published_ports.h"
+#include "shared/formats/kube/restricted_ports.h"
 #include "shared/protocol/upgrade/applications.h"
 #include "shared/protocol/upgrade/migration.h"
 #include "shared/protocol/upgrade/units.h"
@@ -206,9 +207,25 @@ Findings checkService(const QJsonObject &service)
     return found;
 }
 
-Findings checkPortsAndRoutes(const History &history, const Objects &objects)
+Findings checkRestrictedPorts(const Objects &objects)
 {
     Findings found;
+    for (const kube::Bypass &bypass : kube::bypassesIn(objects)) {
+        const QString port = QString::number(bypass.port);
+        found +=
+            {"restricted-port", findingNameOf(bypass.object) + u'/' + port,
+             "Its port " + port + " avoids the restrictions of " + bypass.host +
+                 (bypass.canClose() ? ", and will close"
+                                    : ", so its next deployment will be refused"),
+             "To keep it open, give that domain the option open-ports=" + port +
+                 ". Otherwise stop publishing it"};
+    }
+    return found;
+}
+
+Findings checkPortsAndRoutes(const History &history, const Objects &objects)
+{
+    Findings found = checkRestrictedPorts(objects);
     if (history.lacked(Rule::PublishedPorts)) {
         for (const QJsonObject &service : ofKind(objects, u"Service"))
             found += checkService(service);

@@ -4,6 +4,7 @@
 #include "agent/kube/admission/validation.h"
 #include "agent/kube/core/storage.h"
 #include "agent/kube/schema/schema.h"
+#include "shared/formats/kube/restricted_ports.h"
 
 namespace qd::policy {
 namespace {
@@ -110,7 +111,7 @@ Service readService(const QJsonObject &json)
         kube::isolation::memberOf(json)};
     if (!kube::isolation::isPublished(json))
         return service;
-    for (const QJsonObject &port : kube::objectsAt(json, "spec.ports")) {
+    for (const QJsonObject &port : kube::unclosedPortsOf(json)) {
         const auto number = quint16(kube::integerAt(port, "targetPort"));
         service.published.append(
             {port["protocol"].toString("TCP").toLower(), kube::stringAt(port, "targetPort"),

@@ -49,7 +49,8 @@ public:
             return;
         const bool isLocal = m_service.isInternalLocal;
         addFrontend({m_service.clusterIp, m_port.port}, addBalancer(isLocal), !isLocal, isLocal);
-        if (m_port.nodePort == 0 && m_port.published == 0 && m_service.externalIps.empty())
+        if (m_port.isClosed ||
+            (m_port.nodePort == 0 && m_port.published == 0 && m_service.externalIps.empty()))
             return;
         const QByteArray external = addAddressList(addExternalChain());
         for (const Ipv4 address : m_service.externalIps)

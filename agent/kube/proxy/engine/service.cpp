@@ -4,6 +4,7 @@
 #include "agent/kube/core/settings.h"
 #include "agent/kube/core/system_namespace.h"
 #include "shared/formats/kube/published_ports.h"
+#include "shared/formats/kube/restricted_ports.h"
 #include "shared/protocol/upgrade/migration.h"
 
 #include <algorithm>
@@ -38,8 +39,9 @@ std::optional<Protocol> protocolOf(const QJsonObject &port)
     return name == u"UDP" ? std::optional(Protocol::Udp) : std::nullopt;
 }
 
-void readServiceSpec(Service &service, const QJsonObject &spec, const network::Subnet &range)
+void readServiceSpec(Service &service, const QJsonObject &json, const network::Subnet &range)
 {
+    const QJsonObject spec = objectAt(json, "spec");
     const QString type = stringAt(spec, "type");
     if (type == u"ExternalName") {
         service.externalName = stringAt(spec, "externalName");
@@ -66,9 +68,11 @@ void readServiceSpec(Service &service, const QJsonObject &spec, const network::S
         const quint16 nodePort = portNumberAt(port, "nodePort");
         const bool isInRange = nodePort >= kMinNodePort && nodePort <= kMaxNodePort;
         if (protocol && number != 0) {
+            const bool isClosed = isClosedPort(json, port);
             service.ports.push_back(
                 {stringAt(port, "name"), *protocol, number,
-                 hasNodePorts && isInRange ? nodePort : quint16(0)});
+                 hasNodePorts && isInRange && !isClosed ? nodePort : quint16(0)});
+            service.ports.back().isClosed = isClosed;
         }
     }
 }
@@ -96,7 +100,7 @@ bool readPublishedPorts(Service &service, const QJsonObject &json)
         type == u"LoadBalancer" && isConditionTrue(json, kBalancerCondition) &&
         std::ranges::none_of(service.ports, isReservedOnNodes, &ServicePort::port);
     for (ServicePort &port : service.ports) {
-        if (isGranted)
+        if (isGranted && !port.isClosed)
             port.published = port.port;
         else if (type == u"NodePort" && service.isPublished)
             port.published = std::exchange(port.nodePort, 0);
@@ -208,7 +212,7 @@ std::vector<Service> ServiceTracker::takeChanges(const State &state)
         if (!object)
             continue;
         const QJsonObject json = upgrade::untilMigration(history, object->json);
-        readServiceSpec(service, objectAt(json, "spec"), state.serviceRange());
+        readServiceSpec(service, json, state.serviceRange());
         service.isPublished = hasDockerPorts(json);
         service.allowed = addressListOf(json);
         if (!servesAllAddresses(json) || !readPublishedPorts(service, json))

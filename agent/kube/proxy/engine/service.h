@@ -34,6 +34,7 @@ struct ServicePort {
     quint16 nodePort = 0;          ///< 0: none
     std::vector<Backend> backends; ///< sorted, without duplicates
     quint16 published = 0; ///< served at all of the node's addresses, unless a program has it
+    bool isClosed = false; ///< served only at the cluster IP; see kClosedPortsAnnotation
 };
 
 /// The ranges of the clients that may use a Service from outside. Unset: anyone.

@@ -2,6 +2,7 @@
 #include "agent/kube/registry/engine/decision.h"
 
 #include "agent/kube/admission/validation.h"
+#include "agent/kube/core/closed_ports.h"
 #include "agent/kube/core/pool_services.h"
 #include "agent/kube/core/settings.h"
 #include "agent/kube/kinds/custom_resources.h"
@@ -341,6 +342,8 @@ admit(const Inputs &in, const Versioned &as, Body body, const WriteOptions &opti
     QD_TRY(allocates);
     if (in.current)
         recordFields();
+    if (in.key.kind == Kind::Service)
+        object = withClosedPorts(in.state, object);
 
     QD_TRY_ASSIGN(warnings, check(in, as, object, options));
     QD_TRY_ASSIGN(isCharged, kinds::checkQuotas(writeOf(in, as, object, options)));

@@ -10,6 +10,7 @@
 #include "shared/base/visible.h"
 #include "shared/formats/kube/docker_view.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/restricted_ports.h"
 #include "shared/formats/unitfile/specifier.h"
 #include "shared/formats/unitfile/unit_file.h"
 #include "shared/protocol/upgrade/migration.h"
@@ -176,8 +177,9 @@ Route readAnnotations(Source &source)
                 continue;
         }
         if (!name.contains(u'/') || name == kClassAnnotation ||
-            name.startsWith(u"acme.cert-manager.io/") || admitsEveryone(name, value) ||
-            applyOption(source, common.backend, name, value) || !name.contains(routing))
+            name == kube::kOpenPortsAnnotation || name.startsWith(u"acme.cert-manager.io/") ||
+            admitsEveryone(name, value) || applyOption(source, common.backend, name, value) ||
+            !name.contains(routing))
             continue;
         if (name.startsWith(kNginxPrefix) &&
             (last == u"rewrite-target" || applyNginx(source, common, last, value.trimmed())))

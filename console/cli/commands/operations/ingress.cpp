@@ -165,7 +165,7 @@ QList<Applet> forwardApplets()
         const api::IngressForward request{
             values.text("DOMAIN"), values.text("URL"), values.all("via"), values.has("http-only"),
             *options};
-        run.then(run.call(api::kIngressForward, request), [&run, request] {
+        run.then(run.call(api::kIngressForward, request, kIngressCall), [&run, request] {
             run.succeed({{"host", request.host}}, "The route is set; see qdctl ingress routes.");
         });
     };

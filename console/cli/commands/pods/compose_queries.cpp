@@ -11,6 +11,7 @@
 #include "shared/formats/kube/image_pins.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/pod_output.h"
+#include "shared/formats/kube/restricted_ports.h"
 #include "shared/protocol/application/workloads.h"
 
 namespace qd::cli {
@@ -146,7 +147,7 @@ Task<> composePort(Invocation *run, compose::Project project)
     for (const QJsonObject &each : published->items) {
         const QString host =
             kube::stringAt(kube::objectsAt(each, "status.loadBalancer.ingress").value(0), "ip");
-        for (const QJsonObject &port : kube::objectsAt(each, "spec.ports"))
+        for (const QJsonObject &port : kube::unclosedPortsOf(each))
             add(port, "targetPort", host.isEmpty() ? "nodePort" : "port", host);
     }
     for (const QJsonObject &container : deploy::containersOf(*pod)) {

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/ingress/route_check.h"
+
+#include "agent/kube/core/service_endpoints.h"
+#include "agent/operations/ingress/port_closer.h"
+#include "shared/base/invalid.h"
+#include "shared/protocol/health/problems.h"
+
+namespace qd::ingress {
+namespace {
+
+/// A node that is well has loaded a table by then. After that, it is asked less often.
+constexpr qint64 kLoadGraceMs = 10'000;
+constexpr int kEagerConfirmMs = 100;
+constexpr int kPatientConfirmMs = 2'000;
+constexpr qsizetype kMaxProbedPods = 4;
+
+/// Without the rejected ones.
+QList<IngressRoute> rowsOfIngresses(QList<IngressRoute> rows, const QString &ns, QStringList names)
+{
+    for (QString &name : names)
+        name.prepend("ingress/" + ns + u'/');
+    rows.removeIf([&names](const IngressRoute &row) {
+        return !names.contains(row.source) || row.state == IngressRoute::State::Rejected;
+    });
+    return rows;
+}
+
+} // namespace
+
+RouteCheck::RouteCheck(const operations::Context &context, Controller &controller, NodeProxy &proxy)
+    : m_context(context)
+    , m_nodes(context.agent)
+    , m_controller(controller)
+    , m_proxy(proxy)
+    , m_confirmer(
+          context.runtime, {.name = "ingress confirmations",
+                            .records = {&controller.storedUnconfirmed()},
+                            .termEnded = [this] { m_waitsSinceMs.clear(); },
+                            .step = std::bind_front(&RouteCheck::decide, this)})
+{
+}
+
+void RouteCheck::decide(operations::Step &step)
+{
+    const QStringList nodes = m_controller.storedUnconfirmed().all().value({}).hosts.keys();
+    const QMap<QString, qint64> known = std::exchange(m_waitsSinceMs, {});
+    for (const QString &node : nodes) {
+        const qint64 sinceMs = m_waitsSinceMs[node] = known.value(node, step.monotonicMs);
+        step.repeatIn(
+            step.monotonicMs - sinceMs < kLoadGraceMs ? kEagerConfirmMs : kPatientConfirmMs);
+    }
+    if (!nodes.isEmpty())
+        step.act({}, confirm());
+}
+
+/// A later table changes the record's revision, so this write cannot settle that one.
+Task<> RouteCheck::confirm()
+{
+    const operations::Records<Unconfirmed> &stored = m_controller.storedUnconfirmed();
+    const quint64 index = stored.indexOf();
+    QD_CO_TRY_ASSIGN(before, stored.get());
+    QD_CO_TRY_ASSIGN(gathered, co_await m_proxy.gather());
+    Unconfirmed left = *before;
+    for (const IngressNode &row : gathered->rows) {
+        if (!row.stale && row.revision == left.revision)
+            left.hosts.remove(row.node);
+    }
+    if (left.hosts == before->hosts)
+        co_return {};
+    const store::WriteRequest write =
+        left.hosts.isEmpty() ? store::deleteRequest(kUnconfirmedKey)
+                             : store::putRequest(kUnconfirmedKey, kFormat.encode(left));
+    co_return co_await operations::commit(m_context.agent.store, store::ifUnchanged(write, index));
+}
+
+Result<void> RouteCheck::checkProtected(const deploy::RouteQuery &query) const
+{
+    const kube::State &state = m_context.kubernetes.state();
+    for (const kube::ObjectPtr &service : state.inNamespace(kube::Kind::Service, query.ns)) {
+        if (hasOutdatedClosedPorts(state, *service))
+            return invalid("The ports of the Service " + service->key.name + " are not closed yet");
+    }
+
+    const QList<IngressRoute> own =
+        rowsOfIngresses(m_controller.rows(), query.ns, query.restricted);
+    QD_TRY_ASSIGN(unconfirmed, m_controller.unconfirmed());
+    QStringList faults;
+    for (const QString &node : unconfirmed->hosts.keys()) {
+        QStringList open = unconfirmed->openHosts(node, m_controller.table());
+        open.removeIf([&own](const QString &host) {
+            return std::ranges::count(own, host, &IngressRoute::host) == 0;
+        });
+        if (!open.isEmpty())
+            faults += m_nodes.nameOf(node) + " may still serve " + open.join(", ") +
+                      " without its current restrictions";
+    }
+    return require(
+        faults.isEmpty(), faults.join("; ") + ". The change stays, and a node gets it as soon as "
+                                              "it can; see qdctl ingress status");
+}
+
+/// Only a refusal counts, because a network policy may admit the ingress's nodes and not this one.
+Task<> RouteCheck::probe(QString ns, IngressRoute route)
+{
+    // The deployment has judged the pods. A stopped service has none, and neither has a redirect.
+    const kube::Key service{kube::Kind::Service, ns, route.backend.section(u':', 0, 0)};
+    const QString port = route.backend.section(u':', 1);
+    auto pods = kube::readyEndpoints(m_context.kubernetes.state(), service, port)
+                    .value_or(QList<kube::ReadyEndpoint>());
+    pods.removeIf([](const kube::ReadyEndpoint &each) { return each.node.isEmpty(); });
+    if (pods.isEmpty())
+        co_return {};
+    pods.resize(std::min(pods.size(), kMaxProbedPods));
+    for (const kube::ReadyEndpoint &pod : std::as_const(pods)) {
+        const auto refuses = co_await knock(pod.address + u':' + QString::number(pod.port));
+        if (!refuses.value_or(false))
+            co_return {};
+    }
+    co_return invalid(
+        QStringLiteral("Nothing accepts connections at port %1, to which %2 leads. Name the port "
+                       "on which the service listens")
+            .arg(QString::number(pods.first().port), route.host));
+}
+
+Task<deploy::RouteFaults> RouteCheck::faultsOf(deploy::RouteQuery query)
+{
+    deploy::RouteFaults faults;
+    const auto current = co_await m_controller.catchUp();
+    const auto isProtected = current.and_then([&] { return checkProtected(query); });
+    if (!isProtected && !query.restricted.isEmpty())
+        faults.unprotected = isProtected.error().text();
+
+    const QList<IngressRoute> rows = rowsOfIngresses(m_controller.rows(), query.ns, query.probed);
+    for (const IngressRoute &row : rows) {
+        if (const auto probed = co_await probe(query.ns, row); !probed) {
+            faults.refused = probed.error().text();
+            break;
+        }
+    }
+    co_return faults;
+}
+
+QList<HealthProblem> RouteCheck::problems() const
+{
+    QList<HealthProblem> found;
+    const Unconfirmed stored = m_controller.storedUnconfirmed().all().value({});
+    for (const auto &[node, sinceMs] : m_waitsSinceMs.asKeyValueRange()) {
+        const QStringList open = stored.openHosts(node, m_controller.table());
+        if (!open.isEmpty() && m_context.kubernetes.clock.monotonicMs() - sinceMs >= kLoadGraceMs)
+            found << health::problemOf(
+                "ingress.open", HealthProblem::Severity::Error, {node, m_nodes.nameOf(node)},
+                "It has not confirmed the current restrictions of " + open.join(", "));
+    }
+    return found;
+}
+
+} // namespace qd::ingress
