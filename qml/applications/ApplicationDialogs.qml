@@ -131,19 +131,28 @@ Item {
             if (saving)
                 dialogs.finish(loading, {"service": dialogs.service, "file": loading.file});
             else
-                loading.begin(dialogs.subject);
+                dialogs.begin(loading, "load", dialogs.service);
         }
     }
-    AskDialog {
+    FormDialog {
         id: loading
 
         property string file
 
         danger: true
-        title: qsTr("Replace the data with this dump?")
-        text: qsTr("The other services stop meanwhile. A backup is taken first.")
+        title: qsTr("Load into %1").arg(dialogs.subject)
+        text: qsTr("The application stops while the dump is loaded into a copy of its data. An error changes nothing, and the old data stays on the timeline for 7 days.")
         actText: qsTr("Load")
-        onConfirmed: dialogs.finish(loading, {"service": dialogs.service, "file": loading.file})
+        onOpened: inPlace.checked = false
+        onSubmitted: dialogs.finish(loading, {"service": dialogs.service, "file": loading.file,
+                                              "yes": inPlace.checked})
+        fields: UiCheck {
+            id: inPlace
+
+            objectName: "application.loadsInPlace"
+            width: loading.availableWidth
+            text: qsTr("If no copy is possible, overwrite the data itself")
+        }
     }
     FormDialog {
         id: scaling

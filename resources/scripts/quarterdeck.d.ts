@@ -903,7 +903,7 @@ interface ClusterApp extends AppSummary {
     restore(options?: AppWait & {id?: string}): AppReply;
     /** Writes its database's contents as SQL; needs --allow-write. */
     dump(options: AppDumpOptions): AppReply & {bytes: number};
-    /** Backs it up, and loads SQL into its database; needs --allow-read. */
+    /** Loads SQL into a copy of its database, and switches to that; needs --allow-read. `backup` is the point of the timeline with the old data. */
     load(options: AppLoadOptions): AppReply & {backup: string};
     /** Writes its source, settings and secrets into a new directory; needs --allow-write. See `cluster.apps.import`. */
     export(options: {directory: string}): AppReply;
@@ -1006,7 +1006,7 @@ type AppDomainOptions = AppWait & {host: string, service?: string, options?: Rec
 type AppUpdateOptions = AppServices & {image?: string, backup?: boolean, restore?: boolean,
     upgrade?: boolean, keepMajor?: boolean};
 type AppDumpOptions = {file: string, service?: string};
-type AppLoadOptions = AppDumpOptions & {backup?: boolean, timeout?: number};
+type AppLoadOptions = AppDumpOptions & {inPlace?: boolean, yes?: boolean, backup?: boolean, timeout?: number};
 type AppRevertOptions = {point: string, what?: AppWayBack["what"], plan?: boolean, timeout?: number};
 type AppFollowOptions = AppWait & {repository: string, ref?: string, path?: string, schedule?: string,
     secrets?: Record<string, string>, secret?: string, fingerprint?: string};

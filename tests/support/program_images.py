@@ -18,7 +18,7 @@ def layer_of(programs, data=(), root=APPS):
     paths = [path for pattern in programs for path in root.glob(pattern)]
     if not paths:
         raise FileNotFoundError(f"{root} is missing; run ./qd test --full")
-    if bytes(root) not in (root / "bin/pg_config").read_bytes():
+    if (root / "bin/postgres").exists() and bytes(root) not in (root / "bin/pg_config").read_bytes():
         raise RuntimeError(f"{root} was installed at another path; delete it and run ./qd deps --full")
     # ldd lists nothing for a Go program, although that needs the loader.
     listing = subprocess.run(["ldd", "/bin/true", *paths], capture_output=True, text=True).stdout

@@ -4,6 +4,7 @@
 #include "agent/cluster/control/control_service.h"
 #include "agent/store/peer/network.h"
 #include "shared/base/invalid.h"
+#include "shared/base/release.h"
 #include "shared/net/security/verify.h"
 #include "shared/protocol/api/methods/automations.h"
 #include "shared/protocol/api/methods/sso.h"
@@ -105,6 +106,13 @@ std::optional<QList<NodeRelease>> Service::nodeReleases() const
         m_registry.state().roster.members.isEmpty())
         return std::nullopt;
     return access::nodeReleases(m_registry.state(), m_control->membership().records());
+}
+
+bool Service::isEveryNodeUpgraded() const
+{
+    const auto nodes = nodeReleases();
+    return nodes && std::ranges::all_of(
+                        *nodes, [](const auto &node) { return node.release >= thisRelease(); });
 }
 
 void Service::useCredentials()

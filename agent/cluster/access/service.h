@@ -61,6 +61,7 @@ public:
     /// Every node's release. Empty until the records have been read; after that it may lag, as any
     /// mirror does. See node_releases.h.
     std::optional<QList<NodeRelease>> nodeReleases() const;
+    bool isEveryNodeUpgraded() const;
     Registry &registry() { return m_registry; }
     /// Valid between start() and stop().
     WorkerAccess &workers() { return *m_workers; }

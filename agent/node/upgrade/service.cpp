@@ -85,7 +85,6 @@ private:
 
     const kube::State &state() const { return m_context.kubernetes.state(); }
     bool isRelevant(const kube::Change &change) const;
-    bool isEveryNodeUpgraded() const;
     void decide(operations::Step &step);
     bool runCheck(operations::Step &step);
     Task<> readScript(QString name, QString revision);
@@ -131,17 +130,10 @@ bool Service::isRelevant(const kube::Change &change) const
            !kube::upgradeHistoryOf(state()).isMigrated();
 }
 
-bool Service::isEveryNodeUpgraded() const
-{
-    const auto nodes = m_context.access->nodeReleases();
-    return nodes && std::ranges::all_of(
-                        *nodes, [](const auto &node) { return node.release >= thisRelease(); });
-}
-
 void Service::decide(operations::Step &step)
 {
     const bool isComplete = runCheck(step);
-    if (!isComplete || !m_findings.isEmpty() || !isEveryNodeUpgraded())
+    if (!isComplete || !m_findings.isEmpty() || !m_context.access->isEveryNodeUpgraded())
         return;
 
     if (!kube::upgradeHistoryOf(state()).isMigrated())

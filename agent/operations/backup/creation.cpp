@@ -165,7 +165,7 @@ Task<Backup> takeBackup(Job job, qint64 startMs, std::optional<Manifest> *writte
 
 } // namespace
 
-Task<Backup> backUpClaims(Job job, QString ns, QStringList claims)
+Task<Backup> backUpClaims(Job job, QString ns, QStringList claims, std::optional<bool> isHeld)
 {
     auto open = co_await openTarget(job);
     QD_CO_TRY(open);
@@ -190,6 +190,7 @@ Task<Backup> backUpClaims(Job job, QString ns, QStringList claims)
     if (!manifest.missing.isEmpty())
         co_return fail(code::io, "Cannot save the " + manifest.missing);
     manifest.missing = kOnlyOneApplication;
+    manifest.isHeld = isHeld;
     QD_CO_TRY(co_await commitBackup(job, &*open, manifest));
     const Backup row = StoredRow::of(open->contents.backups.last()).toBackup();
     const auto expired = co_await expireBackups(job, &*open);

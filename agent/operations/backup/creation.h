@@ -10,6 +10,6 @@ namespace qd::backup {
 Task<Backup> createBackup(Job job);
 /// A partial backup, which exists only if it has all of these claims that backups include. It does
 /// not count for the schedule or for health.
-Task<Backup> backUpClaims(Job job, QString ns, QStringList claims);
+Task<Backup> backUpClaims(Job job, QString ns, QStringList claims, std::optional<bool> isHeld);
 
 } // namespace qd::backup

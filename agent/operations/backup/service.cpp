@@ -297,7 +297,7 @@ Task<Backup> Service::backUpApplication(api::AppVolumes request, bool isConfined
                 "The users of " + request.ns + " can start 10 backups an hour. Try again later.");
         m_confinedStartsMs.insert(request.ns, now);
     }
-    co_return co_await backUpClaims(m_job, request.ns, request.claims);
+    co_return co_await backUpClaims(m_job, request.ns, request.claims, request.held);
 }
 
 Task<BackupStatus> Service::statusAfter(Task<> change)

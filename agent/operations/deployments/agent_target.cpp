@@ -363,7 +363,10 @@ AgentTarget::switchToUpgraded(deploy::DatabaseUpgrade upgrade, QString id, QStri
     auto replacing =
         replaceWithUpgraded(m_setup.context, ns, upgrade, id, kOrderRoot + deploymentId);
     const auto replaced = co_await replacing;
-    audit(*user, "app.upgrade", {ns, upgrade.claim}, replaced ? 200 : httpCodeOf(replaced.error()));
+    const bool isLoad = upgrade.podName == deploy::loadPodNameOf(upgrade.subject, deploymentId);
+    audit(
+        *user, isLoad ? "app.load" : "app.upgrade", {ns, upgrade.claim},
+        replaced ? 200 : httpCodeOf(replaced.error()));
     co_return replaced ? replaced : fail(finalUnlessLost(replaced.error()));
 }
 

@@ -5,7 +5,7 @@
 #include "agent/kube/kinds/replication.h"
 #include "agent/kube/kinds/storage.h"
 #include "agent/kube/scheduling/engine/fit.h"
-#include "agent/operations/deployments/upgrade_pod.h"
+#include "agent/operations/deployments/load_pod.h"
 #include "agent/operations/volumes/assignment.h"
 #include "agent/operations/volumes/replacements.h"
 #include "shared/formats/kube/compose_pod.h"
@@ -103,6 +103,7 @@ struct DatabaseSurvey {
                     sources += each->json;
             }
         }
+        side.traits = *traits;
         side.server = databases::serverOf(workload, sources, *traits).value_or(side.server);
         side.data = databases::dataDirectoryOf(workload, side.server, ownClaim).value_or(side.data);
         co_return side;
@@ -167,29 +168,25 @@ struct DatabaseSurvey {
         return {};
     }
 
-    Task<deploy::DatabaseUpgrade> planUpgrade(UpgradeSide from, UpgradeSide to) const
+    /// Whether going back could not keep the volume's other files.
+    bool isReplicatedWithOtherFiles(const kube::Object &volume, const QStringList &paths) const
     {
-        QD_CO_TRY_ASSIGN(volume, volumes::findVolume(state(), app.ns + u'/' + from.data.claim));
-        const QStringList paths{from.data.path, to.data.path};
-        if (kube::kinds::isReplicated(**volume) &&
-            !deploy::upgradedDirectories(app.objects, from.data.claim, paths).isEmpty())
-            co_return fail(
-                deploy::kOtherMajor, "Going back could not keep the other files of a replicated "
-                                     "volume. For the upgrade, "
-                                     "run qdctl volume replicate --undo " +
-                                         app.ns + u'/' + from.data.claim);
+        const QString claim = kube::kinds::claimKeyOf(volume).name;
+        return kube::kinds::isReplicated(volume) &&
+               !deploy::upgradedDirectories(app.objects, claim, paths).isEmpty();
+    }
 
-        const api::UpgradedVolume request{(*volume)->key.name};
-        const auto room = co_await call(api::kNodeDatabaseRoom, request, kVolumeWorkDeadlineMs);
-        if (!room)
-            co_return fail(deploy::withoutRetry(
-                room.error().during("The upgrade needs twice the size of " + from.data.claim)));
+    Task<> checkRoom(const kube::Object &volume) const
+    {
+        const api::UpgradedVolume request{volume.key.name};
+        return call(api::kNodeDatabaseRoom, request, kVolumeWorkDeadlineMs);
+    }
 
-        const QString service = applications::serviceNameOf(to.workload);
-        const QString name = service.left(40) + "-upgrade-" + need.deploymentId.left(8);
-        QJsonObject pod = upgradePodOf(name, from, to);
+    deploy::DatabaseUpgrade
+    workOf(const QString &subject, const QString &claim, QJsonObject pod) const
+    {
         kube::setAt(pod, "metadata.namespace", app.ns);
-        // So that it does not outlast a removal during the upgrade.
+        // So that it does not outlast a removal meanwhile.
         if (const kube::ObjectPtr owner = state().find(kube::keyOf(
                 kube::Kind::Secret, deploy::encodeRevision({app.ns, app.name}, need.revision)))) {
             const QJsonObject reference{
@@ -199,9 +196,55 @@ struct DatabaseSurvey {
                 {"uid", owner->uid}};
             kube::setAt(pod, "metadata.ownerReferences", QJsonArray() << reference);
         }
-        co_return deploy::DatabaseUpgrade{
+        return {
+            subject, claim, kube::stringAt(pod, "metadata.name"),
+            QString::fromUtf8(kube::toCompactJson(pod))};
+    }
+
+    Task<deploy::DatabaseUpgrade> planUpgrade(UpgradeSide from, UpgradeSide to) const
+    {
+        QD_CO_TRY_ASSIGN(volume, volumes::findVolume(state(), app.ns + u'/' + from.data.claim));
+        if (isReplicatedWithOtherFiles(**volume, {from.data.path, to.data.path}))
+            co_return fail(
+                deploy::kOtherMajor, "Going back could not keep the other files of a replicated "
+                                     "volume. For the upgrade, "
+                                     "run qdctl volume replicate --undo " +
+                                         app.ns + u'/' + from.data.claim);
+        if (const auto room = co_await checkRoom(**volume); !room)
+            co_return fail(deploy::withoutRetry(
+                room.error().during("The upgrade needs twice the size of " + from.data.claim)));
+
+        const QString service = applications::serviceNameOf(to.workload);
+        const QString name = service.left(40) + "-upgrade-" + need.deploymentId.left(8);
+        co_return workOf(
             service + " from " + from.server.version.text() + " to " + to.server.version.major,
-            from.data.claim, name, QString::fromUtf8(kube::toCompactJson(pod))};
+            from.data.claim, upgradePodOf(name, from, to));
+    }
+
+    Task<deploy::DatabaseUpgrade> planLoad(UpgradeSide side) const
+    {
+        const QString name = side.data.claim;
+        const kube::ObjectPtr claim = state().find({kube::kinds::kClaim, app.ns, name});
+        if (!claim)
+            co_return fail(deploy::kNoCopy, "its data is not in a volume");
+        if (!kube::annotationOf(claim->json, kube::sharing::kWith).isEmpty())
+            co_return fail(deploy::kNoCopy, "other projects write to the volume " + name);
+        if (!deploy::isScalable(side.workload) || applications::replicasOf(side.workload) > 1)
+            co_return fail(deploy::kNoCopy, "it does not have exactly one replica");
+
+        QD_CO_TRY_ASSIGN(volume, volumes::findVolume(state(), app.ns + u'/' + name));
+        if (isReplicatedWithOtherFiles(**volume, {side.data.path}))
+            co_return fail(deploy::kNoCopy, "the replicated volume " + name + " has other files");
+        const auto room = co_await checkRoom(**volume);
+        if (!room && room.error().code == code::noSpace)
+            co_return fail(
+                deploy::kNoCopy,
+                "a copy needs twice the size of " + name + ": " + room.error().text());
+        QD_CO_TRY(room);
+
+        const QString service = applications::serviceNameOf(side.workload);
+        co_return workOf(
+            service, name, loadPodOf(deploy::loadPodNameOf(service, need.deploymentId), side));
     }
 
     Task<deploy::DatabaseUpgrade> decide(UpgradeSide to) const
@@ -263,13 +306,13 @@ Task<deploy::DatabaseUpgrade> surveyDatabase(
         to = co_await survey.readSide(need.change.object, need.images);
     }
     if (to && !to->server.version.engine.isEmpty())
-        co_return co_await survey.decide(*to);
+        co_return co_await (need.options.loadsDump ? survey.planLoad(*to) : survey.decide(*to));
     co_return to ? withoutVersion(need) : withoutSurvey(need, to.error());
 }
 
 Result<deploy::DatabaseUpgrade> withoutSurvey(const deploy::DatabaseNeed &need, const Error &cause)
 {
-    if (!databases::looksLikeDatabase(need.change.object) ||
+    if ((!databases::looksLikeDatabase(need.change.object) && !need.options.loadsDump) ||
         (need.options.keepsMajor && !mustKeepMajor(need)))
         return deploy::DatabaseUpgrade();
     return fail(cause);

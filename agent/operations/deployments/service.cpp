@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/deployments/service.h"
 
+#include "agent/cluster/access/service.h"
 #include "agent/cluster/control/event_sink.h"
 #include "agent/fleet/service.h"
 #include "agent/kube/core/application_records.h"
@@ -304,7 +305,7 @@ private:
         const int expected = needsDatabases ? deploy::kUpgradeOrderVersion : 1;
         QD_CO_TRY(require(
             order->version == expected && order->mode == deploy::Order::Whole &&
-                order->script.isEmpty() && order->data.kind.isEmpty(),
+                order->script.isEmpty() && order->data.kind.isEmpty() && !order->options.loadsDump,
             "Send a command instead of its steps"));
         QD_CO_TRY(checkReplaceable(from, *order, m_records.all().value(from.key())));
         QD_CO_TRY_ASSIGN(author, m_authors.of(*call, certificate));
@@ -419,12 +420,15 @@ private:
             if (isAggregated(each.apiVersion))
                 co_return fail(code::unsupported, "The cluster cannot run this command");
         }
+        // A leader of 0.5 could not read the order.
+        if (command.action == deploy::action::kLoad && !m_context.access->isEveryNodeUpgraded())
+            co_return fail(deploy::kNoCopy, "not every node is upgraded yet");
         QD_CO_TRY(co_await awaitTurn(from, true));
         AgentTarget target(setupForPlanning(from));
         const deploy::Application application{from.ns, from.name};
         QD_CO_TRY_ASSIGN(order, co_await deploy::planCommand(&target, application, command));
         // A deployment that rolls back might restore its own backup over this data.
-        if (!order->options.restoreFrom.isEmpty())
+        if (order->options.switchesData())
             QD_CO_TRY(checkReplaceable(from, *order, m_records.all().value(from.key())));
         if (command.action == deploy::action::kRemove) // a running deployment stops where it is
             QD_CO_TRY(co_await forget(from.key()));

@@ -21,14 +21,21 @@ QJsonObject upgradeContainerOf(const QString &role, const char *script, const Up
         if (!matchesWhole(option, R"(--\w+[-_]file=.*|.*\$\(.*)"))
             command += option;
     }
+    return copyingContainerOf(role, side, command);
+}
+
+} // namespace
+
+QJsonObject copyingContainerOf(const QString &name, const UpgradeSide &side, QStringList command)
+{
     const QJsonArray mounts{
         QJsonObject{{"name", "source"}, {"mountPath", "/source"}, {"readOnly", true}},
         QJsonObject{{"name", kScratchVolume}, {"mountPath", "/scratch"}}};
     QJsonObject container{
-        {"name", role},
+        {"name", name},
         {"image", side.image.image},
         {"imagePullPolicy", "IfNotPresent"},
-        {"command", kube::composepod::escaped(command)},
+        {"command", kube::composepod::escaped(std::move(command))},
         {"volumeMounts", mounts}};
 
     // Only root can copy the files of other services, and keep their owners.
@@ -43,14 +50,8 @@ QJsonObject upgradeContainerOf(const QString &role, const char *script, const Up
     return container;
 }
 
-} // namespace
-
-QJsonObject upgradePodOf(const QString &name, const UpgradeSide &from, const UpgradeSide &to)
+QJsonObject copyPodOf(const QString &name, const UpgradeSide &from, const UpgradeSide &to)
 {
-    UpgradeSide old = from;
-    if (old.image.image == to.image.image) // a tag has moved, but a name can have only one pin
-        old.image.image += old.image.image.section(u'/', -1).contains(u':') ? "-old" : ":old";
-
     QJsonObject source{{"name", "source"}};
     source["persistentVolumeClaim"] = QJsonObject{{"claimName", to.data.claim}, {"readOnly", true}};
     QJsonObject claim{{"storageClassName", "local-path"}};
@@ -59,11 +60,7 @@ QJsonObject upgradePodOf(const QString &name, const UpgradeSide &from, const Upg
     QJsonObject scratch{{"name", kScratchVolume}};
     kube::setAt(scratch, "ephemeral.volumeClaimTemplate.spec", claim);
 
-    const QJsonArray containers{
-        upgradeContainerOf("old", kOldServerScript, old),
-        upgradeContainerOf("new", kNewServerScript, to)};
     QJsonObject spec{
-        {"containers", containers},
         {"volumes", QJsonArray{source, scratch}},
         {"restartPolicy", "Never"},
         {"terminationGracePeriodSeconds", 1},
@@ -74,13 +71,27 @@ QJsonObject upgradePodOf(const QString &name, const UpgradeSide &from, const Upg
         kube::setAt(spec, field, kube::valueAt(model, field));
 
     QJsonObject pod{{"apiVersion", "v1"}, {"kind", "Pod"}, {"spec", spec}};
-    const QJsonObject pins{{old.image.image, old.image.pin}, {to.image.image, to.image.pin}};
+    const QJsonObject pins{{from.image.image, from.image.pin}, {to.image.image, to.image.pin}};
     const QJsonObject annotations{
         {kube::kImagePinsAnnotation, QString::fromUtf8(kube::toCompactJson(pins))},
         {kube::kImageHoldAnnotation, "never"},
         {kDataPathPrefix + QString("old"), from.data.path},
         {kDataPathPrefix + QString("new"), to.data.path}};
     pod["metadata"] = QJsonObject{{"name", name}, {"annotations", annotations}};
+    return pod;
+}
+
+QJsonObject upgradePodOf(const QString &name, const UpgradeSide &from, const UpgradeSide &to)
+{
+    UpgradeSide old = from;
+    if (old.image.image == to.image.image) // a tag has moved, but a name can have only one pin
+        old.image.image += old.image.image.section(u'/', -1).contains(u':') ? "-old" : ":old";
+
+    const QJsonArray containers{
+        upgradeContainerOf("old", kOldServerScript, old),
+        upgradeContainerOf("new", kNewServerScript, to)};
+    QJsonObject pod = copyPodOf(name, old, to);
+    kube::setAt(pod, "spec.containers", containers);
     return pod;
 }
 

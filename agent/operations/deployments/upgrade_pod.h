@@ -15,7 +15,13 @@ struct UpgradeSide {
     api::PinnedImage image;
     databases::Server server = {};
     api::DataDirectory data = {};
+    api::ImageTraits traits = {};
 };
+
+/// A pod without containers, which has the volume as "source", and kScratchVolume for its copy.
+QJsonObject copyPodOf(const QString &name, const UpgradeSide &from, const UpgradeSide &to);
+/// A container of such a pod that may copy any file. It has the volumes at /source and /scratch.
+QJsonObject copyingContainerOf(const QString &name, const UpgradeSide &side, QStringList command);
 
 /// The pod that converts a copy of the volume. It has no labels, ports or secrets. Pure.
 QJsonObject upgradePodOf(const QString &name, const UpgradeSide &from, const UpgradeSide &to);

@@ -99,6 +99,7 @@ await serving
 cd /scratch
 PGUSER=$(cat $run/old/superuser)
 export PGUSER PGOPTIONS='-c statement_timeout=0 -c client_min_messages=error -c search_path='
+PGOPTIONS="$PGOPTIONS -c default_transaction_read_only=off"
 sql() { psql -h "$run/$1" -XqAt -v ON_ERROR_STOP=1 -v VERBOSITY=terse -f -; }
 ask() { printf '%s\n' "$2" | PGDATABASE=template1 sql "$1"; }
 in_each_database() {

@@ -4,6 +4,7 @@
 #include "console/client/app_methods/requests.h"
 #include "console/client/app_orders/deploy.h"
 
+#include <QFile>
 #include <span>
 
 /// The methods for applications that the console, qdctl and scripts share. README.md lists the
@@ -18,6 +19,10 @@ struct Context {
     session::Client *direct = nullptr;
     /// Takes a dump that names no file.
     std::function<Result<void>(const QByteArray &)> output = {};
+    /// An open, regular file that a load reads in place of the one that its request names.
+    QFile *input = nullptr;
+    /// Asks for consent to these losses. Without it, the request's `yes` decides.
+    std::function<Result<void>(const QStringList &losses)> consent = {};
 };
 
 struct Target;

@@ -12,13 +12,21 @@ namespace {
 constexpr qsizetype kDumpTitleBytes = 300;
 
 /// pg_dumpall drops and creates each role, which fails for the one that loads it. Instead, a role
-/// that exists stays as it is, and so keeps the password that the application has.
-QByteArray keepingExistingRoles(const QByteArray &globals)
+/// that exists stays as it is, and so keeps the password that the application has. It also drops
+/// template databases, which PostgreSQL refuses, and marks them as templates again later.
+QByteArray loadableGlobalsOf(const QByteArray &globals)
 {
+    const QByteArray drop("DROP DATABASE IF EXISTS ");
     QByteArrayList lines = globals.split('\n');
     for (qsizetype at = 0; at + 1 < lines.size(); ++at) {
         if (lines[at].startsWith("DROP ROLE ")) {
             lines[at].clear();
+        } else if (lines[at].startsWith(drop) && lines[at].trimmed().endsWith(';')) {
+            const QByteArray name = lines[at].mid(drop.size()).trimmed().chopped(1);
+            lines[at].prepend(
+                "DO $template$ BEGIN ALTER DATABASE " + name +
+                " IS_TEMPLATE false; EXCEPTION WHEN invalid_catalog_name THEN NULL; END "
+                "$template$; ");
         } else if (
             lines[at].startsWith("CREATE ROLE ") && lines[at + 1].startsWith("ALTER ROLE ")) {
             lines[at].prepend("DO $role$ BEGIN ");
@@ -26,6 +34,15 @@ QByteArray keepingExistingRoles(const QByteArray &globals)
         }
     }
     return lines.join('\n');
+}
+
+/// With GTIDs, which MySQL 9.5 turns on, a dump lists its server's transactions. That server, and
+/// its copy, refuse the list, because they have run them.
+QByteArray withoutGtids(QByteArray head)
+{
+    const qsizetype start = head.indexOf("\nSET @@GLOBAL.GTID_PURGED=");
+    const qsizetype end = start < 0 ? -1 : head.indexOf(';', start);
+    return end < 0 ? head : head.remove(start + 1, end - start);
 }
 
 QRegularExpression sqlPattern(const char *pattern)
@@ -162,11 +179,11 @@ Result<DumpFrame> frameDump(QByteArray head, const QByteArray &tail, bool isPost
     QD_TRY(require(tail.contains(last), "The dump is incomplete: its last lines are missing"));
 
     if (!isPostgres)
-        return DumpFrame{head};
+        return DumpFrame{isFromMySql ? withoutGtids(head) : head};
     const qsizetype firstDatabase = head.indexOf("\n\\connect ");
     if (isCluster) {
         const qsizetype split = firstDatabase < 0 ? head.size() : firstDatabase;
-        return DumpFrame{keepingExistingRoles(head.left(split)) + head.mid(split), {}, true};
+        return DumpFrame{loadableGlobalsOf(head.left(split)) + head.mid(split), {}, true};
     }
     if (isFromPostgres && firstDatabase >= 0) // of pg_dump --create
         return DumpFrame{head, {}, true};

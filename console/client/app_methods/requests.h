@@ -133,9 +133,11 @@ struct LoadRequest {
     QString name;
     QString file;
     QString service = {};
-    bool backup = true;
+    bool inPlace = false; ///< even if a copy is possible
+    bool yes = false;     ///< consents to a load in place
+    bool backup = true;   ///< before a load in place
     int timeout = kDefaultTimeout;
-    QD_FIELDS(name, file, service, backup, timeout)
+    QD_FIELDS(name, file, service, inPlace, yes, backup, timeout)
 };
 
 struct RollbackRequest {

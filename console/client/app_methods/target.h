@@ -127,6 +127,7 @@ Response timeline(Target *target, NamedRequest request);
 Response revert(Target *target, RevertRequest request);
 // dumps.cpp
 Response dump(Target *target, DumpRequest request);
+// load.cpp
 Response load(Target *target, LoadRequest request);
 // log_tail.cpp
 Response lastLines(Target *target, LogsRequest request);

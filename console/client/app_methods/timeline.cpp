@@ -163,6 +163,8 @@ TimelinePoint displacedPoint(const TimelineFacts &facts, const QList<api::Displa
             point.timeMs = mark.toLongLong();
             point.title =
                 isBeforeUpgrade(facts, point.id) ? QObject::tr("Data before an upgrade") : title;
+            if (!kube::annotationOf(each.record, deploy::kLoadedPrefix + point.id).isEmpty())
+                point.title = QObject::tr("Data before a load");
             return writtenBy(each, point);
         }
     }

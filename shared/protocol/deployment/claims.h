@@ -13,6 +13,8 @@ bool usesClaim(const QJsonObject &workload, const QString &claim);
 /// that going there leaves. This annotation of the data's revision, followed by the point's ID,
 /// lists them in JSON. Any other point covers its whole volumes.
 inline constexpr QLatin1String kDirectoriesPrefix("app.quarterdeck/directories.");
+/// Likewise, it marks a point as the data that a load has replaced.
+inline constexpr QLatin1String kLoadedPrefix("app.quarterdeck/loaded.");
 /// What an upgrade between these paths in the claim covers. Empty if that is the whole volume,
 /// because the volume holds nothing else.
 QStringList

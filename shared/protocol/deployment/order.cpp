@@ -59,7 +59,7 @@ Result<void> decodeScript(const QJsonObject &json, Order &order)
     QD_TRY(require(kube::arrayAt(json, "script").size() <= kMaxSteps, "Too many steps"));
     for (const QJsonObject &entry : kube::objectsAt(json, "script")) {
         const int kind = entry[u"kind"].toInt(-1);
-        QD_TRY(require(kind >= Step::Check && kind <= Step::Settle, "Invalid step"));
+        QD_TRY(require(kind >= Step::Check && kind <= Step::Convert, "Invalid step"));
         QD_TRY_ASSIGN(change, decodeChange(objectAt(entry, "change")));
         QD_TRY_ASSIGN(awaited, decodeChanges(kube::objectsAt(entry, "awaited")));
         order.script.append({Step::Kind(kind), *change, *awaited, kube::boolAt(entry, "optional")});
@@ -130,7 +130,7 @@ Result<Order> Order::decode(const QJsonObject &json, const QString &ns, const QS
         2 * kMaxObjects)
         return fail(code::limit, "The plan has too many changes");
     const int format = json[u"version"].toInt(1);
-    if (format < 1 || format > kUpgradeOrderVersion)
+    if (format < 1 || format > kLoadOrderVersion)
         return fail(code::unsupported, "The order has a newer format; upgrade this node");
     QD_TRY_ASSIGN(
         chosen, api::fromCbor<Options>(QCborMap::fromJsonObject(objectAt(json, "options"))));

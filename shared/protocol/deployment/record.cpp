@@ -10,7 +10,8 @@ QString Deployment::summary() const
         {kPulling, "Pulling images"},       {kBackingUp, "Taking a backup"},
         {kRestoring, "Restoring the data"}, {kVerifying, "Waiting until it is healthy"},
         {kRollingBack, "Rolling back"},     {kRefused, "Nothing was changed"},
-        {kRolledBack, "Rolled back"},       {kUpgrading, "Upgrading the database"}};
+        {kRolledBack, "Rolled back"},       {kUpgrading, "Upgrading the database"},
+        {kLoading, "Loading the dump"}};
     return texts.value(phase, phase) + (cause.isEmpty() ? QString() : ": " + cause);
 }
 

@@ -20,6 +20,8 @@ inline constexpr QLatin1String kUpdateNote("Update");
 inline constexpr QLatin1String kUpgradeNote("Database upgrade");
 /// The code of a refusal to run a database with another major version.
 inline constexpr QLatin1String kOtherMajor("deploy.otherMajor");
+/// The code of a refusal to load a dump into a copy of the data. It can still be loaded in place.
+inline constexpr QLatin1String kNoCopy("deploy.noCopy");
 /// The reason of a refusal that lasts only until another command for the application has ended.
 inline constexpr const char *kBusyReason = "ApplicationBusy";
 
@@ -49,24 +51,38 @@ struct Options {
     QString takenBackup = {};      ///< with backsUp: the client has taken it, before its upload
     bool upgradesDatabase = false; ///< converts PostgreSQL's data for its new major version
     bool keepsMajor = false;       ///< refuses any other major version of a database
+    bool loadsDump = false;        ///< of a command: into a copy of a database's data
     QD_FIELDS(
         rollsBack, pullsNewest, onlyPrepares, backsUp, restoresData, restoreFrom, timeoutSeconds,
-        pullsOnly, takenBackup, upgradesDatabase, keepsMajor)
+        pullsOnly, takenBackup, upgradesDatabase, keepsMajor, loadsDump)
 
-    bool switchesData() const { return !restoreFrom.isEmpty() || upgradesDatabase; }
+    /// Whether a pod changes a copy of a database's volume, to which the volume then switches.
+    bool convertsCopy() const { return upgradesDatabase || loadsDump; }
+    bool switchesData() const { return !restoreFrom.isEmpty() || convertsCopy(); }
     bool renews(const QString &workload) const
     {
         return pullsNewest && (pullsOnly.isEmpty() || pullsOnly.contains(workload));
     }
 };
 
+/// The work on a copy of a database's volume: an upgrade, or a load.
 struct DatabaseUpgrade {
-    QString subject; ///< such as "db from PostgreSQL 15 to 18"
+    QString subject; ///< such as "db from PostgreSQL 15 to 18"; for a load, the service
     QString claim;   ///< empty: there is none
     QString podName;
     QString pod; ///< the manifest of the one that converts the data, in JSON
     QD_FIELDS(subject, claim, podName, pod)
 };
+
+/// The pod of a load serves the copy in this container, and the client runs the dump there.
+inline constexpr QLatin1String kLoadContainer("copy");
+/// In that container. The client writes its process ID to "client", and then creates "confirmed"
+/// or "abandoned". Without a process of the client for a while, the load is abandoned too.
+inline constexpr QLatin1String kLoadDirectory("/.quarterdeck-load");
+inline QString loadPodNameOf(const QString &service, const QString &commandId)
+{
+    return service.left(40) + "-load-" + commandId.left(8);
+}
 
 struct ObjectProgress {
     QString object; ///< its nameOf()
@@ -80,6 +96,7 @@ inline constexpr QLatin1String kPulling("Pulling");
 inline constexpr QLatin1String kBackingUp("BackingUp");
 inline constexpr QLatin1String kRestoring("Restoring");
 inline constexpr QLatin1String kUpgrading("Upgrading");
+inline constexpr QLatin1String kLoading("Loading");
 inline constexpr QLatin1String kApplying("Applying");
 inline constexpr QLatin1String kVerifying("Verifying");
 inline constexpr QLatin1String kRollingBack("RollingBack");

@@ -175,6 +175,8 @@ struct Attempt {
             co_return {};
         QJsonObject patch = referenceTo(*writer);
         kube::setEntry(patch, "metadata.annotations", key, QString::number(timeMs));
+        if (order.options.loadsDump)
+            kube::setEntry(patch, "metadata.annotations", kLoadedPrefix + restoreId, "true");
         QD_CO_TRY(co_await target.write(Target::Merge, patch));
         co_return {};
     }
@@ -184,7 +186,10 @@ struct Attempt {
         const QString id = restoreIdOf(record.id);
         QD_CO_TRY(co_await markWriter(id, beganMs));
         QD_CO_TRY(co_await target.switchToUpgraded(run.upgrade, id, record.id));
-        record.notes << "Upgraded " + run.upgrade.subject << wayBackFromUpgrade(record);
+        if (order.options.loadsDump)
+            record.undo = wayBackFromLoad(record);
+        else
+            record.notes << "Upgraded " + run.upgrade.subject << wayBackFromUpgrade(record);
         co_return true;
     }
 
@@ -488,6 +493,8 @@ struct Attempt {
         case Step::Check:
             return check();
         case Step::Pull:
+            if (order.options.loadsDump)
+                return prepareLoad(&target, order, step.awaited.value(0).object, &run);
             return order.mode == Order::Script ? checkBeforeStart(&target, step.awaited, run)
                                                : pull();
         case Step::BackUp:
@@ -498,7 +505,7 @@ struct Attempt {
         case Step::Stop:
             return stop();
         case Step::Restore:
-            return order.options.upgradesDatabase ? switchToUpgraded() : restore();
+            return order.options.convertsCopy() ? switchToUpgraded() : restore();
         case Step::Convert:
             return convertDatabase(&target, &run);
         case Step::Await: {

@@ -17,6 +17,8 @@ Task<> pullImages(Target *target, Order order, Execution *run);
 Task<> checkDatabases(Target *target, Order order, Execution *run);
 /// Step::Pull of a script: the same check, with the images that a start or restart would get.
 Task<bool> checkBeforeStart(Target *target, QList<Change> workloads, Execution run);
+/// Step::Pull of a load. It fails with kNoCopy if the workload's data cannot be copied.
+Task<bool> prepareLoad(Target *target, Order order, QJsonObject workload, Execution *run);
 /// Step::Convert; false while it has to wait.
 Task<bool> convertDatabase(Target *target, Execution *run);
 

@@ -100,8 +100,22 @@ Step discardOfUpgradePod(const Execution &run)
         {Change::Replace, referenceTo("Pod", run.deployment.ns, run.upgrade.podName)}};
 }
 
+/// The position of the step after the switch to other data.
+qsizetype afterSwitchIn(const QList<Step> &steps)
+{
+    return std::ranges::find(steps, Step::Restore, &Step::kind) - steps.begin() + 1;
+}
+
+/// What follows a load, whether it has switched the data or not: the services start again.
+QList<Step> stepsAfterLoad(const Order &order, const Execution &run)
+{
+    return QList<Step>{discardOfUpgradePod(run)} + order.script.mid(afterSwitchIn(order.script));
+}
+
 QList<Step> forwardSteps(const Order &order, const Execution &run)
 {
+    if (order.options.loadsDump)
+        return order.script.mid(0, afterSwitchIn(order.script)) + stepsAfterLoad(order, run);
     if (order.mode == Order::Script)
         return order.script;
     if (order.mode == Order::WaitOnly)
@@ -158,6 +172,8 @@ QList<Step> rollbackSteps(const Order &order, const Execution &run)
 {
     if (order.mode == Order::Helm)
         return {Step{Step::Helm}, Step{Step::Verify}};
+    if (order.options.loadsDump)
+        return stepsAfterLoad(order, run);
     QList<Step> steps;
     QList<Step> reverts;
     QStringList reverted;
@@ -235,6 +251,10 @@ QString handleFailure(const Order &order, Execution &run, const Error &error)
     if (order.mode == Order::Script) {
         record.cause = text;
         record.code = error.code;
+        if (order.options.loadsDump && run.next < afterSwitchIn(steps)) {
+            run.failedAt = std::exchange(run.next, 0);
+            return kind == Step::Pull ? QString(phase::kRefused) : QString();
+        }
         run.isIncomplete = true;
         if (!steps.at(run.next++).isOptional)
             return kind == Step::Check ? phase::kRefused : phase::kFailed;
@@ -296,6 +316,8 @@ QString phaseOf(const Order &order, Step::Kind kind)
     if (order.options.upgradesDatabase &&
         (kind == Step::Stop || kind == Step::Convert || kind == Step::Restore))
         return phase::kUpgrading;
+    if (kind == Step::Convert)
+        return phase::kLoading;
     static const QMap<Step::Kind, QString> phases{
         {Step::Pull, phase::kPulling},     {Step::BackUp, phase::kBackingUp},
         {Step::Stop, phase::kRestoring},   {Step::Restore, phase::kRestoring},
@@ -343,6 +365,12 @@ QString wayBackFromUpgrade(const Deployment &record)
     return "The old data is kept for 7 days. To go back to the moment of the upgrade, run "
            "qdctl app revert " +
            record.ns + u'/' + record.name + u' ' + restoreIdOf(record.id) + " --what both";
+}
+
+QString wayBackFromLoad(const Deployment &record)
+{
+    return "The old data is kept for 7 days. To go back, run qdctl app revert " + record.ns + u'/' +
+           record.name + u' ' + restoreIdOf(record.id) + " --what data";
 }
 
 Step amendmentOf(Application recorded, const QJsonObject &input, int revision)

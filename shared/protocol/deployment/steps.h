@@ -12,6 +12,8 @@ inline constexpr qsizetype kMaxOrderBytes = 3'000'000;
 inline constexpr int kOrderVersion = 2;
 /// Only of an order that checks or upgrades a database's major version.
 inline constexpr int kUpgradeOrderVersion = 3;
+/// Only of an order that loads a dump.
+inline constexpr int kLoadOrderVersion = 4;
 
 /// Each can be repeated.
 struct Step {
@@ -107,6 +109,7 @@ struct Execution {
 QString restoreIdOf(const QString &deploymentId, bool isRollingBack = false);
 /// The sentence with the command that undoes an upgrade.
 QString wayBackFromUpgrade(const Deployment &record);
+QString wayBackFromLoad(const Deployment &record);
 /// Those of the plan, with the pinned images.
 QList<Change> changesOf(const Order &order, const Execution &run);
 /// Those of the rollback, once that has begun. Only Step::Pull changes the ones after it.

@@ -50,6 +50,8 @@ Task<DataCopy> Target::restore(DataPoint, QString)
 
 Task<DatabaseUpgrade> Target::checkDatabase(DatabaseNeed need)
 {
+    if (need.options.loadsDump)
+        co_return fail(kNoCopy, "the cluster cannot run this command itself");
     if (need.options.upgradesDatabase) {
         auto refusal = switchToUpgraded({}, {}, {});
         QD_CO_TRY(co_await refusal);

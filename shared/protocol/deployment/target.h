@@ -82,7 +82,7 @@ public:
     /// A repetition with the same `id` continues the first attempt.
     virtual Task<DataCopy> restore(DataPoint data, QString id);
     /// Fails with kOtherMajor if the new image must not run on the data. Returns the upgrade that
-    /// the data needs, if the options ask for one. By default, it cannot see any data.
+    /// the data needs, or the load, if the options ask for one. By default, it cannot see any data.
     virtual Task<DatabaseUpgrade> checkDatabase(DatabaseNeed need);
     /// Like restore(), with the data that the upgrade's pod has left.
     virtual Task<> switchToUpgraded(DatabaseUpgrade upgrade, QString id, QString deploymentId);

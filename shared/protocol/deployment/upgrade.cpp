@@ -6,6 +6,9 @@
 // A pod converts a copy of the volume, and only reads the volume itself. So until the switch, a
 // failure only has to start the old version again. The switch is a restore, which keeps the old
 // data as a point of the timeline.
+//
+// A load has the same steps from the stop to the switch. Its pod serves the copy to the client,
+// which runs the dump there and then confirms it.
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/protocol/deployment/claims.h"
@@ -25,7 +28,7 @@ Task<QStringList> readUpgradeLog(Target *target, QJsonObject pod, QString contai
 {
     const auto log = co_await target->readLog(pod, container, false);
     if (!log)
-        co_return QStringList(kNotePrefix + "Cannot read the upgrade's log: " + log.error().text());
+        co_return QStringList(kNotePrefix + "Cannot read the log: " + log.error().text());
     QStringList lines;
     for (const QString &line : QString::fromUtf8(*log).split(u'\n', Qt::SkipEmptyParts))
         lines += line.left(kMaxUpgradeLineLength);
@@ -61,6 +64,15 @@ Task<std::optional<QString>> failureOf(Target *target, QJsonObject pod, Deployme
     if (stringAt(pod, "status.phase") == u"Failed")
         co_return statusOf(pod).text;
     co_return std::nullopt;
+}
+
+bool hasStartedToWork(const QJsonObject &pod)
+{
+    const auto runs = [](const QJsonObject &status) {
+        return kube::valueAt(status, "state.running").isObject();
+    };
+    return stringAt(pod, "status.phase") != u"Pending" ||
+           std::ranges::any_of(containerStatusesOf(pod), runs);
 }
 
 bool scalesUpFromZero(const Change &change)
@@ -127,6 +139,29 @@ Task<bool> checkBeforeStart(Target *target, QList<Change> workloads, Execution r
     co_return true;
 }
 
+Task<bool> prepareLoad(Target *target, Order order, QJsonObject workload, Execution *run)
+{
+    // This pulls nothing, and only finds the image that runs.
+    const Change change{Change::Keep, workload, workload};
+    Execution seen = *run;
+    const Order looking{{order.plan.application, {change}}};
+    QD_CO_TRY(co_await pullImages(target, looking, &seen));
+
+    DatabaseNeed need{change, order.options, run->deployment.id, order.plan.baseRevision};
+    need.images = seen.oldImages;
+    QD_CO_TRY_ASSIGN(load, co_await target->checkDatabase(need));
+    if (load->claim.isEmpty())
+        co_return fail(kNoCopy, "the cluster does not find its data in a volume");
+
+    QD_CO_TRY_ASSIGN(pod, kube::parseJsonObject(load->pod.toUtf8()));
+    const auto admitted = co_await target->write(Target::Create, *pod, true);
+    if (!admitted && !isTransient(admitted.error()))
+        co_return fail(kNoCopy, "the pod for a copy is refused: " + admitted.error().text());
+    QD_CO_TRY(admitted);
+    run->upgrade = *load;
+    co_return true;
+}
+
 Task<bool> convertDatabase(Target *target, Execution *run)
 {
     QD_CO_TRY_ASSIGN(manifest, kube::parseJsonObject(run->upgrade.pod.toUtf8()));
@@ -136,15 +171,16 @@ Task<bool> convertDatabase(Target *target, Execution *run)
         pod = co_await target->write(Target::Create, *manifest);
     QD_CO_TRY(pod);
 
-    const QString start = "Cannot upgrade " + run->upgrade.subject + ": ";
+    const QString start =
+        (run->deployment.options.loadsDump ? "Cannot load into " : "Cannot upgrade ") +
+        run->upgrade.subject + ": ";
     QD_CO_TRY_ASSIGN(failure, co_await failureOf(target, *pod, &run->deployment));
     if (*failure)
         co_return fail(kUnhealthy, start + **failure);
     // A large database takes as long as it needs, but the pod has to start in time.
-    const QString phase = stringAt(*pod, "status.phase");
-    if (phase == u"Pending" && target->nowMs() >= run->deadlineMs)
+    if (!hasStartedToWork(*pod) && target->nowMs() >= run->deadlineMs)
         co_return fail(kUnhealthy, start + "its pod did not start: " + statusOf(*pod).text);
-    if (phase != u"Succeeded")
+    if (stringAt(*pod, "status.phase") != u"Succeeded")
         co_return false;
 
     const QString last = stringAt(containersOf(*pod).last(), "name");

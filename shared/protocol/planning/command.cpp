@@ -101,6 +101,22 @@ QList<Step> stepsToCheckDatabases(const QList<QJsonObject> &workloads, bool rest
     return step.awaited.isEmpty() ? QList<Step>() : QList<Step>{step};
 }
 
+Task<Order> planLoad(Target *cluster, Order order, Command command, QList<QJsonObject> workloads)
+{
+    QD_CO_TRY(require(
+        !workloads.isEmpty() && workloads.size() == command.objects.size(),
+        "The application has changed; try again"));
+    QD_CO_TRY_ASSIGN(history, co_await readRevisions(cluster, order.plan.application));
+    QD_CO_TRY_ASSIGN(steps, stepsToLoad(workloads, command));
+
+    order.plan.baseRevision = history->value(0).number;
+    order.plan.application.objects = workloads; // these show who else mounts the volume
+    order.options.loadsDump = true;
+    order.version = kLoadOrderVersion;
+    order.script = *steps;
+    co_return order;
+}
+
 } // namespace
 
 ObjectName ObjectName::of(const QJsonObject &object)
@@ -146,6 +162,8 @@ Task<Order> planCommand(Target *cluster, Application application, Command comman
         .action = command.action};
     if (command.action == action::kGoTo)
         co_return co_await planPoint(cluster, order, command, *objects);
+    if (command.action == action::kLoad)
+        co_return co_await planLoad(cluster, order, command, *objects);
 
     if (command.action == action::kStart || command.action == action::kRestart) {
         QD_CO_TRY_ASSIGN(warnings, co_await limitWriters(cluster, application, &*objects));

@@ -14,6 +14,7 @@ inline constexpr QLatin1String kStop("stop");
 inline constexpr QLatin1String kStart("start");
 inline constexpr QLatin1String kRestart("restart");
 inline constexpr QLatin1String kRemove("remove");
+inline constexpr QLatin1String kLoad("load");
 } // namespace action
 
 struct ObjectName {
@@ -35,7 +36,8 @@ struct Point {
 
 struct Command {
     QString action;
-    /// The workloads to stop, start, restart or await; for a removal, the objects to delete.
+    /// The workloads to stop, start, restart or await; for a removal, the objects to delete. For a
+    /// load, the database comes first.
     QList<ObjectName> objects = {};
     Point point = {};
     bool rerunsEnded = false; ///< starting runs a Compose service again that has ended
@@ -59,6 +61,7 @@ QList<Step> stepsToStart(const QList<QJsonObject> &workloads, const Command &com
 Result<QList<Step>> stepsToRestart(
     const QList<QJsonObject> &workloads, const QList<QJsonObject> &claims, const Command &command,
     qint64 nowMs, QStringList &warnings);
+Result<QList<Step>> stepsToLoad(const QList<QJsonObject> &workloads, Command command);
 QList<Step> stepsToDelete(const QList<QJsonObject> &objects, const Command &command);
 /// None unless the command waits. Pure.
 QList<Step> stepsToAwait(const QList<QJsonObject> &workloads, const Command &command);

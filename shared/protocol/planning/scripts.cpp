@@ -193,6 +193,25 @@ Result<QList<Step>> stepsToRestart(
     return steps + stepsToAwait(restarted, command) + stepsToStart(ended, command, nowMs);
 }
 
+Result<QList<Step>> stepsToLoad(const QList<QJsonObject> &workloads, Command command)
+{
+    Q_ASSERT(!workloads.isEmpty());
+    command.waits = true; // no writer may be left when the data is copied
+    command.rerunsEnded = false;
+    Objects stopped; // by this order; the others stay as they are
+    for (const QJsonObject &each : workloads) {
+        if (!runningPatch(each, false).isEmpty())
+            stopped += asStopped(each);
+    }
+    const auto stopping = stepsToStop(workloads, command);
+    if (!stopping)
+        return fail(kNoCopy, stopping.error().text());
+
+    const Step prepare{Step::Pull, {}, {Change{Change::Keep, workloads.first()}}};
+    return QList<Step>{prepare} + *stopping + QList<Step>{{Step::Convert}, {Step::Restore}} +
+           stepsToStart(stopped, command, 0);
+}
+
 QList<Step> stepsToDelete(const QList<QJsonObject> &objects, const Command &command)
 {
     Objects rest = objects;

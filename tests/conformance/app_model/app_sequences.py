@@ -18,6 +18,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from commands import WEIGHTS
 from ingress_case import IngressCase
+from project import database_image
 from qdtest import SOURCE, main, proves
 from sequence import Sequence, Step
 from shrink import shrink
@@ -65,6 +66,7 @@ class Sequences(SourcesCase, IngressCase):
 
     def setUp(self) -> None:
         super().setUp()
+        self.import_images(database_image())
         self.cluster.ctl("ingress", "enable")
         self.cluster.ctl("certificate", "issuer", "cluster")
         self.kubeconfig()  # written once, before the threads need it

@@ -21,12 +21,13 @@ EDITS = ["same", "variable", "password", "backup", "rename-db", "rename-web", "r
 WEIGHTS = {"up": 4, "down": 0.9, "down-v": 0.9, "env": 0.8, "reset": 2.5, "domain-add": 1.2, "domain-remove": 3,
            "restrict": 1.2, "unrestrict": 3, "scale": 1.1, "kubectl-scale": 1.4, "schedule": 0.8, "unschedule": 5,
            "follow": 1, "unfollow": 5, "commit": 6, "backup": 0.8, "restore": 2, "revert": 2, "rollback": 1.7,
-           "remove": 1, "undelete": 2.6, "export": 0.7, "import": 1.8, "stop": 1.3, "start": 30, "restart": 1.1}
+           "remove": 1, "undelete": 2.6, "export": 0.7, "import": 1.8, "stop": 1.3, "start": 30, "restart": 1.1,
+           "load": 1.2}
 # A sequence opens with about half of these, so that its later commands have something to lose.
 OPENING = ["env", "domain-add", "restrict", "schedule", "follow", "backup", "export"]
 # The kinds whose client the test may kill. The others are one request, or change nothing that runs.
 KILLABLE = {"up", "down", "down-v", "env", "reset", "restore", "revert", "rollback", "remove", "undelete", "import",
-            "stop", "start", "restart"}
+            "stop", "start", "restart", "load"}
 
 
 def has_rows(expected: dict[str, list[str]]) -> Any:
@@ -75,7 +76,8 @@ class Commands:
             "follow": when(runs and not follows), "commit": when(runs and follows), "unfollow": when(follows),
             "backup": when(runs), "restore": list(self.backups()), "revert": list(self.ways()),
             "rollback": list(self.rollbacks()), "undelete": undelete, "export": [""], "import": when(self.exported),
-            "stop": when(now.state != STOPPED), "start": when(not runs), "restart": when(runs)}
+            "stop": when(now.state != STOPPED), "start": when(not runs), "restart": when(runs),
+            "load": when(runs, "good", "good", "faulty")}
 
     def build(self, kind: str, variant: str) -> Command:
         command = getattr(self, "do_" + kind.replace("-", "_"))(variant)
@@ -284,6 +286,16 @@ class Commands:
             command.words.append("--restore")
             command.replaces = ALL_DATA
         return command
+
+    def do_load(self, variant: str) -> Command:
+        token = self.token("row-loaded")
+        file = self.root.with_name(f"{self.root.name}.sql")
+        file.write_text(f"{token}\n" if variant == "good" else "nonsense\n")
+
+        def then(_: Outcome, after: Snapshot) -> None:
+            self.model.tokens.update(after.rows.get("db", []))
+        return self.app("load", str(file), "-s", self.now.service("db"), replaces=("db",) * (variant == "good"),
+                        goals={"data": lambda after: after.rows.get("db") == [token]}, then=then)
 
     # Removing and undeleting
 

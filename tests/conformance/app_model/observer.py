@@ -157,6 +157,8 @@ class Observer:
     def read_objects(self, seen: Snapshot) -> None:
         if any(not each["finishedMs"] for each in self.orders()):
             raise Unsettled("a deployment is in flight")
+        if any("-load-" in each["metadata"]["name"] for each in self.objects("/api/v1", "pods")):
+            raise Unsettled("a load is in flight")
         deployments, pods = self.objects("/apis/apps/v1", "deployments"), self.pods()
         claims = self.objects("/api/v1", "persistentvolumeclaims")
         for each in deployments + pods + claims:

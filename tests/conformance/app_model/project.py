@@ -10,6 +10,7 @@ import re
 import shutil
 from pathlib import Path
 
+import sample_images
 from kube_case import IDLE, IMAGE
 
 PASSWORD = "DB_PASSWORD"
@@ -21,6 +22,19 @@ PADDING = "x" * (800 << 10)  # above the 768 KiB up to which read-only files go 
 DATABASE = (f"id=$(cat /proc/sys/kernel/random/uuid); trap 'echo stop $id >>/db/log; exit 0' TERM; "
             f"echo start $id ${PASSWORD} >>/db/log; sleep 100000 & wait")
 SERVER = f"trap 'exit 0' TERM; touch /data/rows; httpd -f -p {PORT} -h /data & wait"
+# A dump is a row's token, which replaces the other rows. Anything else fails, but only after that damage.
+CLIENT = f"""case "$*" in *'-f -') ;; *) echo PostgreSQL; exit ;; esac
+sed -i '/^row/d' /db/log
+token=$(grep '^<row') && echo row $token ${PASSWORD} >>/db/log
+"""
+DATABASE_IMAGE = "registry.test/logging-database:1"
+
+
+def database_image() -> sample_images.Image:
+    """It looks like PostgreSQL's image, so that the cluster can load a dump into a copy."""
+    scripts = {"postgres": DATABASE, "psql": CLIENT, "pg_dumpall": ""}
+    return sample_images.image(DATABASE_IMAGE, {f"/bin/{name}": f"#!/bin/sh\n{text}" for name, text in scripts.items()},
+                               {"Env": ["PATH=/bin", "PG_MAJOR=18", "PGDATA=/db"], "Cmd": ["postgres"]})
 
 
 def role_of(service: str) -> str:
@@ -62,7 +76,8 @@ class Project:
                       volumes=[f"./{self.data_directory}:/data", "./media:/media:ro"])
         if self.declares_domain:
             web["x-quarterdeck-domains"] = [{"host": self.declared_host, "port": PORT}]
-        db = service(DATABASE, environment={PASSWORD: f"${{{PASSWORD}}}"}, volumes=["db:/db"])
+        db = service("", image=DATABASE_IMAGE, command=["postgres"], environment={PASSWORD: f"${{{PASSWORD}}}"},
+                     volumes=["db:/db"])
         worker = service(f": version={self.version}; {IDLE}")
         return {"name": self.name, "services": {self.db: db, self.web: web, "worker": worker}, "volumes": {"db": {}}}
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Dumps, loads and upgrades of real PostgreSQL servers, in images that are laid out like the official ones."""
+"""Upgrades of real PostgreSQL servers, in images that are laid out like the official ones."""
 import json
 import re
 import subprocess
@@ -44,6 +44,12 @@ CREATE ROLE "Read er" LOGIN PASSWORD 'second'; GRANT SELECT ON orders TO "Read e
 CREATE DATABASE "it's=other" ENCODING 'SQL_ASCII' TEMPLATE template0;
 SELECT lo_from_bytea(7000, 'large');
 ALTER SYSTEM SET work_mem = '7MB'; ALTER SYSTEM SET vacuum_defer_cleanup_age = 1;
+"""
+READ_ONLY_DATABASE = """
+CREATE DATABASE archive;
+\\connect archive
+CREATE TABLE old (id int); INSERT INTO old VALUES (1);
+ALTER DATABASE archive SET default_transaction_read_only = on;
 """
 WRITER = ("trap 'exit 0' TERM; n=0; while sleep 0.05; do n=$((n + 1)); "
           'psql -qc "INSERT INTO orders VALUES ($n)" 2>/dev/null && echo $n >>/tmp/acknowledged; done')
@@ -115,6 +121,7 @@ class Upgrades(DatabaseCase):
     def test_an_upgrade_keeps_everything_and_can_be_undone(self) -> None:
         command = ["postgres", "-c", "shared_preload_libraries=pg_stat_statements"]
         self.create("shop", command=command)
+        self.sql("shop", READ_ONLY_DATABASE)
         self.app_sh("shop", "echo mine >$PGDATA/notes.txt")
         backup = self.app("backup", "shop")["id"]
         before = self.pods("shop")
@@ -336,6 +343,26 @@ class Guards(DatabaseCase):
         self.assertIn("11.4.1", self.app_sh("blind", "echo $MARIADB_VERSION"))
         self.assertIn("11.4.2", self.sh("blind", "echo $MARIADB_VERSION"))
 
+    @proves()
+    def test_an_automatic_update_keeps_the_major_version(self) -> None:
+        def running() -> str:
+            return self.app_sh("auto", "echo $MARIADB_VERSION")
+        self.up("auto", db={"image": self.push_mariadb("mariadb", "11.4.1"), "restart": "always",
+                            "volumes": ["one:/var/lib/mysql"]},
+                web={**SERVER, "image": self.push("site", "1")})
+        self.app("autoupdate", "auto", "--no-backup", "--schedule", "yearly")
+        self.push_mariadb("mariadb", "11.4.2")
+        self.app("trigger", "auto", "update")
+        self.assertIn("11.4.2", running())
+
+        self.push_mariadb("mariadb", "11.8.1")
+        self.push("site", "2")
+        self.refused("never leaves MariaDB 11.4", "trigger", "auto", "update")
+        self.refused("db is not tried again", "trigger", "auto", "update")
+        self.assertEqual((self.sh("auto", "cat /version"), running()), ("2", "1:11.4.2+maria"))
+        self.app("update", "auto")
+        self.assertIn("11.8.1", running())
+
 
 class Worker(DatabaseCase):
     WORKERS = 1
@@ -483,89 +510,6 @@ class Passwords(DatabaseCase):
         self.assertEqual(self.sql("file", '\\connect "host=db user=shop password=first"\nSELECT 1'), "1")
 
 
-class Dumps(DatabaseCase):
-    @proves()
-    def test_a_dump_loads_after_a_point_in_the_timeline(self) -> None:
-        self.create("from")
-        self.project("to", 18, environment={"POSTGRES_USER": "shop", "POSTGRES_PASSWORD": "own"})
-        self.compose("to", "up")
-        self.sql("from", "INSERT INTO orders SELECT n, n, md5(n::text) FROM generate_series(1, 150000) n")
-        self.sql("to", "CREATE TABLE orders AS SELECT -1 AS id")
-        dump = self.qdctl("app", "dump", "from").stdout
-        for text, cause in ((dump[:-5000], "incomplete"), ("", "empty"), ("PGDMP", "pg_restore"),
-                            ("-- MariaDB dump", "another kind")):
-            self.assertIn(cause, self.qdctl("app", "load", "to", "-", text=text).stderr)
-        self.refused("no tools of PostgreSQL", "dump", "to", f"{self.cluster.dir}/none.sql", "-s", "web")
-        self.assertFalse(Path(self.cluster.dir, "none.sql").exists())
-
-        loaded = self.qdctl("app", "load", "to", "-", "--json", text=dump)
-        self.assertEqual(loaded.returncode, 0, loaded.stderr)
-        login = '\\connect "host=db user=shop password=own"\n'
-        self.assertEqual(self.sql("to", login + "SELECT count(*) FROM orders"), "150001")
-        self.app("revert", "to", json.loads(loaded.stdout)["backup"], "--what", "data")
-        self.assertEqual(self.ids("to"), {-1})
-
-        self.refused("nothing.*stay stopped", "load", "to", "--no-backup",
-                     self.file("bad.sql", "\ufeffDELETE FROM orders;\r\nSELECT nothing;\r\n"))
-        self.app("start", "to")
-        self.assertEqual(self.ids("to"), {-1})
-
-        file = f"{self.cluster.dir}/script.sql"
-        script = self.file("dump.js", f'const app = cluster.app("to"); app.dump({{file: "{file}"}}); '
-                                      f'app.load({{file: "{file}", backup: false}})')
-        self.assertIn("--allow-write", self.qdctl("run", script).stderr)
-        self.cluster.ctl("run", f"--allow-write={file}", f"--allow-read={file}", script, timeout=300)
-        self.assertEqual(self.ids("to"), {-1})
-
-        for verb in ("dump", "load"):
-            self.assertIn("pods/exec", self.qdctl("app", verb, "to", file, role="viewer").stderr)
-
-    @proves()
-    def test_a_failed_load_changes_nothing(self) -> None:
-        self.create("whole")
-        self.sql("whole", """
-            CREATE TABLE words AS SELECT 'COMMIT;' AS word UNION SELECT 'it''s' UNION SELECT repeat('z', 5000000);
-            COMMENT ON TABLE words IS '\nCOMMIT;\n';
-            CREATE PROCEDURE work() LANGUAGE plpgsql AS $x$ BEGIN -- $$\nCOMMIT;\nEND $x$""")
-        dump = self.app_sh("whole", "pg_dump -U shop --clean --if-exists shop")
-        self.sql("whole", 'INSERT INTO orders VALUES (7); DROP OWNED BY "Read er"; DROP ROLE "Read er"')
-        for text, cause in ((dump, "Read er"), ("DELETE FROM orders; END; SELECT nothing", "Nothing was loaded"),
-                            ("ROLLBACK; DELETE FROM orders", "Nothing was loaded"),
-                            ("\\connect shop\nDELETE FROM orders", "Nothing was loaded"),
-                            ("begin;\r\nDELETE FROM orders;\r\ncommit;\r\nSELECT nothing", '"nothing"')):
-            self.assertIn(cause, self.qdctl("app", "load", "whole", "-", "--no-backup", text=text).stderr)
-        self.app("start", "whole")
-        self.assertEqual(self.ids("whole"), {0, 7})
-
-        self.sql("whole", 'CREATE ROLE "Read er"')
-        self.app("load", "whole", "--no-backup", self.file("whole.sql", "/* /* */ ' */ SELECT E'\\'';\n" + dump))
-        self.assertEqual(self.sql("whole", """
-            SELECT id, lo_get(7000) = 'large' FROM orders;
-            SELECT min(word), obj_description('words'::regclass) FROM words;
-            SELECT prosrc LIKE '%COMMIT;%' FROM pg_proc WHERE proname = 'work'""").split(),
-                         ["0|t", "COMMIT;|", "COMMIT;", "t"])
-
-    @proves()
-    def test_an_automatic_update_keeps_the_major_version(self) -> None:
-        def running() -> str:
-            return self.app_sh("auto", "echo $MARIADB_VERSION")
-        self.up("auto", db={"image": self.push_mariadb("mariadb", "11.4.1"), "restart": "always",
-                            "volumes": ["one:/var/lib/mysql"]},
-                web={**SERVER, "image": self.push("site", "1")})
-        self.app("autoupdate", "auto", "--no-backup", "--schedule", "yearly")
-        self.push_mariadb("mariadb", "11.4.2")
-        self.app("trigger", "auto", "update")
-        self.assertIn("11.4.2", running())
-
-        self.push_mariadb("mariadb", "11.8.1")
-        self.push("site", "2")
-        self.refused("never leaves MariaDB 11.4", "trigger", "auto", "update")
-        self.refused("db is not tried again", "trigger", "auto", "update")
-        self.assertEqual((self.sh("auto", "cat /version"), running()), ("2", "1:11.4.2+maria"))
-        self.app("update", "auto")
-        self.assertIn("11.8.1", running())
-
-
 class Window(DatabaseCase, PageCase):
     @proves()
     def test_the_page_dumps_loads_and_upgrades(self) -> None:
@@ -575,8 +519,8 @@ class Window(DatabaseCase, PageCase):
         console = self.console([
             "await text: live", *page("shop/shop"), "await #application.dump.db", "picture page",
             "click #application.dump.db", *choose, "await Dumped db",
-            "click #application.load.db", *choose, "await A backup is taken first", "picture load",
-            "click #askButton", "await Loaded the dump",
+            "click #application.load.db", *choose, "await An error changes nothing", "picture load",
+            "click #submitButton", "await Loaded the dump",
             "click #applications.edit", *PLAN, "await there is no automatic rollback",
             "click #deploy.upgrades", "await Roll back if it does not become healthy [disabled]",
             "picture plan", *APPLY,

@@ -15,6 +15,7 @@ constexpr qint64 kStartGraceMs = 300'000;
 constexpr qint64 kRunGraceMs = 6 * kHourMs;
 constexpr int kMaxKept = 500;
 constexpr int kKeptPartial = 5; ///< for each volume
+constexpr qint64 kHeldMs = 7 * 86'400'000LL;
 constexpr qsizetype kMaxDeletedVolumes = 5'000;
 constexpr qsizetype kMaxScheduleLength = 200;
 
@@ -75,7 +76,9 @@ QSet<QString> retained(
         partialsLeft[name] = kKeptPartial;
     QHash<QString, int> flawedPartialsLeft = partialsLeft; // retries must not expire a good one
     for (auto backup = backups.rbegin(); backup != backups.rend(); ++backup) {
-        if (keepsAll)
+        const bool isHeld = backup->isHeld.value_or(false) &&
+                            backups.last().createdMs - backup->createdMs < kHeldMs;
+        if (keepsAll || isHeld)
             kept.insert(backup->id);
         if (damaged.contains(backup->id))
             continue;

@@ -51,9 +51,11 @@ struct Manifest {
     QString carrier;            ///< the snapshot whose tags hold this manifest
     QString flaws;              ///< those of its volumes, which are restored only by its ID
     qint64 sequence = 0;        ///< see nextSequence(); 0 in a backup of release 0.2
+    /// No backup that is taken within 7 days expires this one.
+    std::optional<bool> isHeld = {};
     QD_FIELDS(
         id, series, clusterName, createdMs, files, missing, sizeBytes, keys, images, releases,
-        volumes, carrier, flaws, sequence)
+        volumes, carrier, flaws, sequence, isHeld)
 
     bool isPartial() const { return missing == kOnlyOneApplication; }
     qint64 order() const { return sequence > 0 ? sequence : createdMs; }

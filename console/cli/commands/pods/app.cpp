@@ -12,6 +12,7 @@
 #include "shared/formats/kube/json.h"
 #include "shared/os/text_file.h"
 
+#include <QDir>
 #include <QTemporaryFile>
 
 namespace qd::cli {
@@ -217,9 +218,12 @@ Task<> revertApp(Invocation *run, QString verb)
     co_return {};
 }
 
-/// A load reads the end of its input first, so that a dump that was cut off changes nothing.
+/// A load reads the end of its input first, so that nothing stops for a dump that was cut off, or
+/// while a slow pipe fills. The file is on a disk, which /tmp may not be, and has no name on Linux.
 Result<void> spoolStandardInput(QTemporaryFile &spool)
 {
+    const QString onDisk = QDir("/var/tmp").exists() ? "/var/tmp" : QDir::tempPath();
+    spool.setFileTemplate(qEnvironmentVariable("TMPDIR", onDisk) + "/quarterdeck-load-XXXXXX");
     QFile input;
     if (!input.open(stdin, QIODevice::ReadOnly) || !spool.open())
         return fail(code::io, "Cannot store the input: " + spool.errorString());
@@ -237,6 +241,11 @@ Task<> transferDump(Invocation *run, QString verb)
     QD_CO_TRY(request);
     const bool isStandard = request->value("file").toString("-") == u"-";
     applications::Context context{run->client()};
+    context.consent = [run](const QStringList &losses) {
+        return obtainConsent(*run, losses, "Load in place?");
+    };
+    if (request->take("in-place").toBool())
+        request->insert("inPlace", true);
     QTemporaryFile spool;
     if (verb == u"dump" && isStandard) {
         QD_CO_TRY(require(!run->json(), "--json needs a FILE for the dump"));
@@ -249,7 +258,7 @@ Task<> transferDump(Invocation *run, QString verb)
         };
     } else if (isStandard) {
         QD_CO_TRY(spoolStandardInput(spool));
-        request->insert("file", spool.fileName());
+        context.input = &spool;
     } else if (
         verb == u"load" &&
         !confirmAtPrompt(
@@ -435,10 +444,14 @@ struct AppCommands {
                 {app, {"FILE", "default: standard output", Optional}}, {service}, "dump",
                 transferDump),
             appApplet(
-                "load shop shop.sql", "Back up an application, and load SQL into its database.",
+                "load shop shop.sql", "Load SQL into a copy of a database, and switch to that.",
                 {app, {"FILE", "a dump; - for standard input"}},
-                {service, {"no-backup", {}, "take no backup first"}, yes, timeout}, "load",
-                transferDump),
+                {service,
+                 {"in-place", {}, "load into the data itself, without a copy"},
+                 {"no-backup", {}, "take no backup before a load in place"},
+                 yes,
+                 timeout},
+                "load", transferDump),
             appApplet(
                 "remove shop", "Move an application to the trash.", {app},
                 {{"data",

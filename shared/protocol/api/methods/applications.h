@@ -22,7 +22,8 @@ struct AppVolumes {
     std::optional<bool> confined = {}; ///< a backup counts as a confined user's, whoever calls
     /// Only from an agent: names the restore, so that a repeated request does not restore again.
     std::optional<QString> restore = {};
-    QD_FIELDS(ns, claims, id, confined, restore)
+    std::optional<bool> held = {}; ///< later backups do not expire this one for 7 days
+    QD_FIELDS(ns, claims, id, confined, restore, held)
 };
 
 /// The tag of a container's image. The digests are those of manifests.
