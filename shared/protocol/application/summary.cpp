@@ -142,7 +142,7 @@ QStringList hostsIn(const Objects &objects)
 /// Adds what restricts each route or Service of the object.
 void addRestrictions(QMap<QString, QStringList> &all, const QJsonObject &object)
 {
-    QStringList kinds = restrictionsOf(object);
+    QStringList kinds = kube::restrictionsOf(object);
     if (!arrayAt(object, "spec.loadBalancerSourceRanges").isEmpty())
         kinds += "an allow list";
     if (matchesWhole(stringAt(object, "spec.type"), "LoadBalancer|NodePort"))
