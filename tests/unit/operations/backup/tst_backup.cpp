@@ -174,6 +174,24 @@ private Q_SLOTS:
         QCOMPARE(chooseBackup(contents, "9")->id, "9");
     }
 
+    void aHeldBackupOutlastsLaterOnesForAWeek()
+    {
+        QList<Manifest> backups;
+        for (int hour = 0; hour < 10; ++hour) {
+            Manifest &each = backups.emplace_back(backupAt(kMonday + hour * kHour));
+            each.missing = kOnlyOneApplication;
+            each.volumes = {{"data", {}, {each.carrier}}};
+        }
+        backups.first().isHeld = true;
+        const State state{.series = "own", .keep = {2, 0, 0, 0}};
+        const auto isKept = [&] {
+            return planExpiry(backups, state, {}, {"data"}).kept.contains(backups.first().id);
+        };
+        QVERIFY(isKept());
+        backups.last().createdMs = kMonday + 7 * 24 * kHour;
+        QVERIFY(!isKept());
+    }
+
     void neverExpiresTheLastGoodCopy()
     {
         QRandomGenerator random(32);

@@ -254,6 +254,39 @@ private Q_SLOTS:
             "patch web, patch db, drain db, patch db");
     }
 
+    void aLoadThatFailsBeforeItsSwitchStartsTheServicesAgain()
+    {
+        const Objects running{workload("db", "data"), workload("web", {}, "db")};
+        deploy::Order order{
+            .plan = {{"shop", "shop"}},
+            .options = {.rollsBack = false, .loadsDump = true},
+            .mode = deploy::Order::Script,
+            .version = deploy::kLoadOrderVersion,
+            .action = deploy::action::kLoad,
+            .script = deploy::stepsToLoad(running, {}).value()};
+        order = deploy::Order::decode(order.encode(order.version), "shop", "shop").value();
+
+        const qsizetype switchAt =
+            std::ranges::find(order.script, Step::Restore, &Step::kind) - order.script.begin();
+        QCOMPARE(switchAt, 6);
+        for (int failing = 0; failing <= switchAt; ++failing) {
+            deploy::Execution run = deploy::Execution::begin(order, "0123456789abcdef", 1);
+            run.upgrade.podName = "copy";
+            run.next = failing;
+            deploy::conclude(order, run, fail(deploy::kUnhealthy, "cause"), 2);
+            if (failing == 0) {
+                QCOMPARE(run.deployment.phase, QString(deploy::phase::kRefused));
+                continue;
+            }
+            QCOMPARE(
+                described(deploy::stepsOf(order, run)).join(", "),
+                "discard copy, patch db, await db, patch web, await web");
+            while (run.deployment.isRunning())
+                deploy::conclude(order, run, true, 3);
+            QCOMPARE(run.deployment.summary(), "Rolled back: cause");
+        }
+    }
+
     void aStoppedWorkloadKeepsItsPod()
     {
         for (const char *kind : {"Deployment", "StatefulSet", "DaemonSet", "Job"}) {
