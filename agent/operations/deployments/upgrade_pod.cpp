@@ -17,8 +17,10 @@ QJsonObject upgradeContainerOf(const QString &role, const char *script, const Up
 {
     QStringList command{"sh", "-c", QString(kUpgradePrelude) + script, role, side.data.path};
     for (const QString &option : side.server.settings) {
-        // The pod has neither the service's files nor its variables.
-        if (!matchesWhole(option, R"(--\w+[-_]file=.*|.*\$\(.*)"))
+        // The pod has neither the service's files nor its variables, and viewers can read it.
+        const bool mayBeSecret =
+            matchesWhole(option, R"((?s)--[\w.-]*(conninfo|command|password|secret|token)=.*)");
+        if (!mayBeSecret && !matchesWhole(option, R"(--\w+[-_]file=.*|.*\$\(.*)"))
             command += option;
     }
     return copyingContainerOf(role, side, command);

@@ -11,10 +11,10 @@ namespace {
 using kube::composepod::escaped;
 
 /// Another Kubernetes leaves a probe's words unexpanded.
-bool mayHide(Workload &w, const Value &secret)
+bool mayHide(Workload &w, const Value &text)
 {
-    if (w.context.options.isPortable && w.context.options.host)
-        w.context.warn(secret, "Viewers can read this value: only Quarterdeck's nodes can hide it");
+    if (w.context.options.isPortable && w.context.options.host && text.isSecret())
+        w.context.warn(text, "Viewers can read this value: only Quarterdeck's nodes can hide it");
     return !w.context.options.isPortable;
 }
 
@@ -28,16 +28,16 @@ QString hide(Workload &w, const Value &word)
 
 QString shellScript(Workload &w, const Value &script)
 {
-    const bool hides = script.isSecret() && mayHide(w, script);
+    const bool hides = !script.text().isEmpty() && mayHide(w, script);
     return hides ? QString("eval \"$" + hide(w, script) + u'"') : script.text();
 }
 
-/// Viewers may read workloads, so the node fills in the secret words.
+/// Viewers may read workloads, and any word may be a password, so the node fills them all in.
 QJsonArray commandWords(Workload &w, const std::vector<Value> &command)
 {
     QJsonArray words;
     for (const Value &word : command) {
-        if (word.isSecret() && mayHide(w, word) && w.context.spend(word, kFileCost))
+        if (mayHide(w, word) && w.context.spend(word, kFileCost))
             words += QString("$(" + hide(w, word) + u')');
         else
             words += escaped(QStringList(word.text())).first();
@@ -216,8 +216,10 @@ void convertHealthCheck(Workload &w)
     if (isScript)
         test[1] = shellScript(w, words[1]);
     QJsonObject probes = kube::composepod::probesFor(test, timing);
-    if (!probes.isEmpty() && test[0] == u"CMD" && std::ranges::any_of(words, &Value::isSecret)) {
-        const QJsonArray command = commandWords(w, {words.begin() + 1, words.end()});
+    if (!probes.isEmpty() && !isScript) {
+        QJsonArray command = test[0] == u"CMD" ? QJsonArray() : QJsonArray{"/bin/sh", "-c"};
+        for (const auto &word : commandWords(w, {words.begin() + 1, words.end()}))
+            command += word;
         kube::setAt(probes, "readinessProbe.exec.command", command);
         kube::setAt(probes, "startupProbe.exec.command", command);
     }

@@ -34,11 +34,11 @@ Version versionIn(const QString &engine, const QString &text)
 }
 
 /// The arguments of the server; none if the container starts something else.
-std::optional<QStringList>
-serverArgumentsOf(const QJsonObject &container, const api::ImageTraits &image)
+std::optional<QStringList> serverArgumentsOf(
+    const QJsonObject &workload, const QList<QJsonObject> &sources, const api::ImageTraits &image)
 {
-    const QStringList entrypoint = kube::stringsAt(container, "command");
-    QStringList words = entrypoint + kube::stringsAt(container, "args");
+    const QStringList entrypoint = applications::wordsOf(workload, "command", sources);
+    QStringList words = entrypoint + applications::wordsOf(workload, "args", sources);
     if (words.isEmpty())
         words = image.command;
     if (entrypoint.isEmpty() && words.value(0).startsWith(u'-')) // for the image's entry script
@@ -125,7 +125,7 @@ Verdict judgeMySqlFamily(const Version &server, const Version &data)
 std::optional<Server> serverOf(
     const QJsonObject &workload, const QList<QJsonObject> &sources, const api::ImageTraits &image)
 {
-    const auto arguments = serverArgumentsOf(applications::mainContainerOf(workload), image);
+    const auto arguments = serverArgumentsOf(workload, sources, image);
     if (!arguments)
         return std::nullopt;
     const kube::StringMap &given = image.variables;

@@ -24,16 +24,17 @@ QMap<QString, QJsonObject> workloadsOnlyIn(const Objects &objects, const Objects
     return found;
 }
 
-QString dataTraitOf(const QJsonObject &workload)
+QString dataTraitOf(const QJsonObject &workload, const Objects &)
 {
     return deploy::writtenDataOf(workload).join(u'\n');
 }
 
-QString programTraitOf(const QJsonObject &workload)
+QString programTraitOf(const QJsonObject &workload, const Objects &objects)
 {
     const QJsonObject container = applications::mainContainerOf(workload);
     return (QStringList(kube::stringAt(container, "image")) +
-            kube::stringsAt(container, "command") + kube::stringsAt(container, "args"))
+            applications::wordsOf(workload, "command", objects) +
+            applications::wordsOf(workload, "args", objects))
         .join(u'\n');
 }
 
@@ -47,9 +48,9 @@ StringMap renamedServices(const Objects &before, const Objects &after)
     for (const auto traitOf : {dataTraitOf, programTraitOf}) {
         QMap<QString, std::pair<QStringList, QStringList>> candidates;
         for (const auto &[name, workload] : gone.asKeyValueRange())
-            candidates[traitOf(workload)].first += name;
+            candidates[traitOf(workload, before)].first += name;
         for (const auto &[name, workload] : added.asKeyValueRange())
-            candidates[traitOf(workload)].second += name;
+            candidates[traitOf(workload, after)].second += name;
         candidates.remove(QString());
 
         for (const auto &[oldNames, newNames] : std::as_const(candidates)) {

@@ -226,6 +226,21 @@ QStringList variableSourcesOf(const QJsonObject &workload)
     return names;
 }
 
+QStringList wordsOf(const QJsonObject &workload, const char *field, const Objects &sources)
+{
+    const QJsonObject container = mainContainerOf(workload);
+    StringMap variables;
+    for (const QJsonObject &from : objectsAt(container, "envFrom"))
+        variables.insert(dataOf(sources, sourceNameOf(from)));
+
+    QStringList words = stringsAt(container, field);
+    for (QString &word : words) {
+        if (word.startsWith("$(" + QString(kHiddenWordPrefix)))
+            word = variables.value(word.mid(2).chopped(1), word);
+    }
+    return words;
+}
+
 QMap<QString, QJsonObject> variablesOf(const QJsonObject &workload, const Objects &sources)
 {
     QMap<QString, QJsonObject> rows;

@@ -39,6 +39,8 @@ QString singleWriterOf(const QJsonObject &workload, const Objects &claims);
 
 /// The Secrets and ConfigMaps that its variables come from, as KIND/NAME.
 QStringList variableSourcesOf(const QJsonObject &workload);
+/// The main container's `command` or `args`, with the words that are hidden in a Secret filled in.
+QStringList wordsOf(const QJsonObject &workload, const char *field, const Objects &sources);
 /// The main container's variables by name, as in `show` with `reveal`.
 QMap<QString, QJsonObject> variablesOf(const QJsonObject &workload, const Objects &sources);
 /// Sets or unsets variables of the workload at `index`. `source` is the kind of their source.

@@ -199,7 +199,9 @@ class OneNode(IsolationCase):
         common = {**SERVER, "labels": ["token=${PW}"],
                   "command": ["sh", "-c", f'echo "$$0" >/tmp/word; echo started; {IDLE}', "${PW}"]}
         self.project("words", a={**common, "healthcheck": {"test": ["CMD", "grep", "-qxF", "${PW}", "/tmp/word"]}},
-                     b={**common, "healthcheck": {"test": "grep -qxF '${PW}' /tmp/word"}})
+                     b={**common, "healthcheck": {"test": "grep -qxF '${PW}' /tmp/word"}},
+                     c={**SERVER, "command": ["sh", "-c", f'echo "$$0,$$#" >/tmp/word; {IDLE}', "sesame", ""],
+                        "healthcheck": {"test": ["CMD", "grep", "-qx", "sesame,1", "/tmp/word"]}})
         self.compose("up", PW=password)
         self.assertEqual(self.shell("a", "cat /tmp/word"), password + "\n")
         self.assertEqual(self.app("show", "words")["variables"], [])

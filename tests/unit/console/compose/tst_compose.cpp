@@ -280,7 +280,6 @@ private Q_SLOTS:
     void mapsSettings()
     {
         const QMap<QByteArray, QString> cases{
-            {"command: a '' 'b $$(c)' d\\ e", "args:[a,,b $$(c),d e]"},
             {"command: a", "kind:Job"},
             {"logging: {options: {max-size: 1m}}", "address-of:a"},
             {"healthcheck: {interval: 5s}", R"(compose:{\healthcheck\:{\interval\:5}})"},
@@ -295,9 +294,7 @@ private Q_SLOTS:
             {"volumes: ['v:/a:nocopy', 'v:/b:ro']\nvolumes: {v: }", "claimName:v"},
             {"volumes: ['/a', 'v:/b:nocopy', 'v:/c/']\nvolumes: {v: }", "copy-image-files:/a:/c,"},
             {"links: ['b:c']\n  b: {image: i}", "depends-on:Deployment/b=ready"},
-            {R"(command: a\tb 'c\t')", R"(args:[a\tb,c\\t])"},
             {"command: a\n    restart: always", "kind:Deployment"},
-            {"entrypoint: []\n    command: a", "command:[a]"},
             {"ports: ['80-81:90-91/udp']", "{name:udp-81,port:81,protocol:UDP,targetPort:91}"},
             {"ports: ['127.0.0.1:80:90']", "containerPort:90,hostIP:127.0.0.1,hostPort:80"},
             {"ports: ['30080:80']", "nodePort:30080"},
@@ -307,7 +304,7 @@ private Q_SLOTS:
             {"mem_limit: 1.5k\n    cpus: .5",
              "limits:{cpu:500m,memory:1536},requests:{cpu:0m,memory:0}"},
             {"healthcheck: {test: x, interval: 1m1s}",
-             "[/bin/sh,-c,x]},failureThreshold:3,periodSeconds:61"},
+             "_WORD_0\\]},failureThreshold:3,periodSeconds:61"},
             {"user: '1:2'", "runAsGroup:2,runAsUser:1"},
             {"environment: {A: 1}", "data:{A:MQ==},kind:Secret"},
             {"volumes: ['./conf:/c:ro']", "items:[{key:0,mode:420,path:0/x}]"},
@@ -333,6 +330,23 @@ private Q_SLOTS:
             for (const QJsonObject &object : project->objects)
                 all += brief(object);
             QVERIFY2(all.contains(*each), qPrintable(*each + " is not in " + all));
+        }
+    }
+
+    /// For another Kubernetes, the words are not hidden.
+    void splitsAndEscapesCommands()
+    {
+        const QMap<QByteArray, QString> cases{
+            {"command: a '' 'b $$(c)' d\\ e", "args:[a,,b $$(c),d e]"},
+            {R"(command: a\tb 'c\t')", R"(args:[a\tb,c\\t])"},
+            {"entrypoint: []\n    command: a", "command:[a]"},
+            {"healthcheck: {test: x}", "command:[/bin/sh,-c,x]"}};
+        for (const auto &[setting, expected] : cases.asKeyValueRange()) {
+            const auto project =
+                convertTree({{"compose.yaml", serviceWith(setting)}}, {.isPortable = true});
+            QCOMPARE(problemsOf(project), "");
+            const QString workload = brief(project->objects.last());
+            QVERIFY2(workload.contains(expected), qPrintable(expected + " is not in " + workload));
         }
     }
 
@@ -405,16 +419,22 @@ private Q_SLOTS:
                 {{"compose.yaml", serviceWith("<<: " + literal)},
                  {".env", "A=\"" + quoted + "\""}});
             QCOMPARE(problemsOf(project), "");
+            const auto word = [&project](int number) {
+                const auto data = kube::stringMapAt(project->objects.first(), "data");
+                const QString stored = data.value("QUARTERDECK_WORD_" + QString::number(number));
+                return QString::fromUtf8(QByteArray::fromBase64(stored.toLatin1()));
+            };
+            QCOMPARE(word(0), text);
+            QCOMPARE(word(1), text + u'-' + text);
+
+            const auto portable = convertTree(
+                {{"compose.yaml", serviceWith("<<: " + literal)}, {".env", "A=a"}},
+                {.isPortable = true});
             const auto containers =
-                kube::objectsAt(project->objects.last(), "spec.template.spec.containers");
+                kube::objectsAt(portable->objects.last(), "spec.template.spec.containers");
             QString argument = kube::stringsAt(containers.value(0), "args").value(0);
             QVERIFY(!argument.replace("$$", "@").contains("$(")); // the kubelet expands nothing
             QCOMPARE(argument.replace("@", "$"), text);
-            const QString hidden =
-                kube::stringAt(project->objects.first(), "data.QUARTERDECK_WORD_0");
-            QCOMPARE(
-                QString::fromUtf8(QByteArray::fromBase64(hidden.toLatin1())),
-                text.isEmpty() ? text : QString(text + u'-' + text));
         }
     }
 

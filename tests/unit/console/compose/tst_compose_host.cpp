@@ -114,12 +114,18 @@ private Q_SLOTS:
              {"command: run -p $PW", "entrypoint: [run, '-p${X:-$PW}']", "labels: [a=$PW]",
               "labels: [traefik.enable=false, traefik.http.middlewares.m.basicAuth.users=a:sesame]",
               "labels: {quarterdeck/backup-before: dump $PW}", "healthcheck: {test: ask $PW}",
-              "healthcheck: {test: [CMD, ask, $PW]}"})
+              "healthcheck: {test: [CMD, ask, $PW]}", "command: sesame",
+              "entrypoint: [a, -psesame]", "healthcheck: {test: ask sesame}",
+              "healthcheck: {test: [CMD, ask, sesame]}",
+              "healthcheck: {test: [CMD-SHELL, ask $$0, sesame]}",
+              "labels: {quarterdeck/backup-before: dump -psesame}"})
             expectParts(outcomeOn({}, setting), {"!sesame", "!error", "!warning"});
         expectParts(
-            outcomeOn({}, "command: run ${N:-4} '$PW'"), {"args:[run,4,$(QUARTERDECK_WORD_0)]"});
+            outcomeOn({}, "command: run '$PW'"),
+            {"args:[$(QUARTERDECK_WORD_0),$(QUARTERDECK_WORD_1)]"});
         expectParts(
-            outcomeOn({}, "command: echo $$PW $COMPOSE_PROJECT_NAME"), {"args:[echo,$PW,shop]"});
+            outcomeOn({}, "command: echo $$PW $COMPOSE_PROJECT_NAME", true),
+            {"args:[echo,$PW,shop]", "!warning"});
         for (const char *setting :
              {"labels: [example.org/a=$PW]", "labels: [a=$PW]", "command: [$PW]",
               "healthcheck: {test: [CMD, ask, $PW]}"})

@@ -99,6 +99,17 @@ private Q_SLOTS:
         QCOMPARE(server.value().settings, QStringList("--fsync=on"));
     }
 
+    void readsTheHiddenWordsOfAServer()
+    {
+        const QJsonObject workload = workloadWith(
+            R"json("args": ["$(QUARTERDECK_WORD_0)", "$(QUARTERDECK_WORD_1)"],
+                   "envFrom": [{"secretRef": {"name": "db-words"}}])json");
+        const QJsonObject words = *kube::parseJsonObject(
+            R"({"kind": "Secret", "metadata": {"name": "db-words"}, "stringData":
+                {"QUARTERDECK_WORD_0": "postgres", "QUARTERDECK_WORD_1": "--data-directory=/pg"}})");
+        QCOMPARE(serverOf(workload, {words}, kPostgres18).value().directory, "/pg");
+    }
+
     void findsOnlyTheLoginsThatExistingDataLacks()
     {
         const auto service = [](const QString &variables, const QByteArray &other = {}) {
