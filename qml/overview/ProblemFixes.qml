@@ -52,7 +52,7 @@ RequestDialog {
          + "workload.unavailable service.endpoints", "kube", "pods"],
         [qsTr("Troubleshoot"), "application.unhealthy deployment.failed", "application"],
         [qsTr("Open settings"), "sso.provider", "sso"],
-        [qsTr("Manage access"), "certificate.expired certificate.expiring ca.exposed",
+        [qsTr("Manage access"), "certificate.expired certificate.expiring ca.exposed ca.invalid",
          "certificate"]
     ]
     readonly property RequestAction uncordon: RequestAction {

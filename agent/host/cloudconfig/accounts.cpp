@@ -165,6 +165,21 @@ Result<void> ensureUser(const UserChange &user, const Log &log)
         "chpasswd", {"--encrypted"}, user.name.toUtf8() + ':' + user.passwordHash + '\n');
 }
 
+Result<void> ensureHomeForKeys(const QString &user, const Log &log)
+{
+    const passwd *const account = getpwnam(qUtf8Printable(user));
+    if (account == nullptr || access(account->pw_dir, F_OK) == 0)
+        return {};
+    const Owner owner{account->pw_uid, account->pw_gid};
+    const QString path = QFile::decodeName(account->pw_dir);
+    log(QStringLiteral("Creating %1 for the SSH keys of '%2'").arg(path, user));
+    QD_TRY_ASSIGN(created, openDirectory({}, path, MissingDirectories::Create));
+    const FileDescriptor home(openat(created->get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (fchown(home.get(), owner.user, owner.group) != 0 || fchmod(home.get(), 0700) != 0)
+        return errnoFailure(path);
+    return {};
+}
+
 Result<void> authorizeKeys(
     const QString &user, const QString &setName, const QByteArrayList &keys, const Log &log)
 {

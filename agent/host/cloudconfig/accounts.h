@@ -18,6 +18,9 @@ Result<void> checkUserId(const UserChange &user);
 /// Creates or updates the user, and creates any missing groups. A user never leaves a group.
 Result<void> ensureUser(const UserChange &user, const Log &log);
 
+/// SSH keys need a home directory. Creates an empty one, if the user has none.
+Result<void> ensureHomeForKeys(const QString &user, const Log &log);
+
 /// Replaces the key set `setName` in the user's ~/.ssh/authorized_keys. Warns of each lost key.
 Result<void> authorizeKeys(
     const QString &user, const QString &setName, const QByteArrayList &keys, const Log &log);

@@ -99,13 +99,21 @@ Result<void> Run::keys(const Plan &plan, const QString &keySet)
     Result<void> outcome;
     for (auto it = plan.sshKeys.cbegin(); it != plan.sshKeys.cend(); ++it) {
         const QString &name = it.key();
+        const auto authorize = [&]() -> Result<void> {
+            // Any other missing home may be on a file system that is not mounted.
+            const auto user = std::ranges::find(plan.users, name, &UserChange::name);
+            if (!it->isEmpty() && user != plan.users.end() &&
+                (user->noCreateHome || user->isSystem))
+                QD_TRY(ensureHomeForKeys(name, m_say));
+            return authorizeKeys(name, keySet, *it, m_say);
+        };
         if (!m_root.isEmpty()) {
             m_say(QStringLiteral("Not authorizing SSH keys for '%1' because of -root").arg(name));
         } else if (!userExists(name)) {
             m_say(QStringLiteral(
                       "warning: skipping SSH keys: user '%1' does not exist; add it to \"users\"")
                       .arg(name));
-        } else if (const auto good = authorizeKeys(name, keySet, *it, m_say); !good) {
+        } else if (const auto good = authorize(); !good) {
             outcome = fail(good.error().during(
                 QStringLiteral("Cannot authorize SSH keys for '%1'").arg(name)));
             m_say(outcome.error().text());

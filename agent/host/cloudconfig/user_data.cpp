@@ -88,6 +88,21 @@ UserDataKind kindOf(const QByteArray &text)
     return isButane(text) ? UserDataKind::Butane : UserDataKind::Unknown;
 }
 
+QString headerProblem(const QByteArray &text)
+{
+    const QString rule = QStringLiteral("must be \"#cloud-config\" or begin with \"#!\"");
+    const qsizetype header = text.indexOf("#cloud-config");
+    if (header < 0)
+        return rule;
+    const QByteArray before = text.first(header);
+    if (before.trimmed() == "---")
+        return rule + QStringLiteral("; remove the \"---\" before \"#cloud-config\"");
+    if (!before.isEmpty())
+        return rule + QStringLiteral("; remove the lines and spaces before \"#cloud-config\"");
+    const bool hasNoBreakSpace = text.left(text.indexOf('\n')).contains("\xc2\xa0");
+    return hasNoBreakSpace ? rule + QStringLiteral("; remove the no-break space (U+00A0)") : rule;
+}
+
 QByteArray substituted(const QByteArray &text, const NodeAddresses &addresses)
 {
     QByteArray out = text;

@@ -19,6 +19,8 @@ enum class UserDataKind {
     Unknown
 };
 UserDataKind kindOf(const QByteArray &text);
+/// What is wrong with the first line of user data of an unknown kind.
+QString headerProblem(const QByteArray &text);
 
 /// Whether it is applied once, and not at every boot.
 inline bool appliesOnce(UserDataKind kind)

@@ -232,9 +232,7 @@ QList<Finding> validate(const QByteArray &userData)
     case UserDataKind::Butane:
         return readIgnition(*text).findings;
     case UserDataKind::Unknown:
-        return {
-            {1, Finding::Kind::Error,
-             QStringLiteral("must be \"#cloud-config\" or begin with \"#!\"")}};
+        return {{1, Finding::Kind::Error, headerProblem(*text)}};
     case UserDataKind::CloudConfig:
         break;
     }

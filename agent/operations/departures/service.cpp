@@ -32,7 +32,10 @@ public:
 
     QList<HealthProblem> problems() const override
     {
-        return m_context.runtime.isLeader() ? exposures(cluster()) : health::Problems();
+        if (!m_context.runtime.isLeader())
+            return {};
+        const auto now = QDateTime::fromMSecsSinceEpoch(m_context.kubernetes.nowMs(), Qt::UTC);
+        return invalidCa(m_registry.ca().current, now) + exposures(cluster());
     }
 
 private:

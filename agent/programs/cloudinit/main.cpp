@@ -179,8 +179,7 @@ int applyUserData(const Fetched &fetched, const QString &keySet, const Cloudinit
     if (kind == UserDataKind::Empty && fetched.metadata == Metadata())
         return 0;
     if (kind == UserDataKind::Unknown) {
-        fprintf(
-            stderr, "Failed to parse user-data: must be \"#cloud-config\" or begin with \"#!\"\n");
+        fprintf(stderr, "Failed to parse user-data: %s\n", qPrintable(headerProblem(*text)));
         return options.ignoreFailure ? 0 : 1;
     }
     const auto facts = factsOf(fetched.metadata, options);

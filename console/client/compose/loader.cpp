@@ -55,7 +55,6 @@ Value toValue(Context &context, const YamlGraph &graph, size_t index, const Valu
 std::vector<Value> readDocuments(Context &context, const Value &path)
 {
     static const QRegularExpression separator(R"((?<=\n)(?=---\s))");
-    static const QRegularExpression oddSpace(R"([\t\xa0])");
     std::vector<Value> documents;
     Value start{path.text()};
     const auto content = composeTextIn(context.readText(path));
@@ -66,8 +65,8 @@ std::vector<Value> readDocuments(Context &context, const Value &path)
             context.spend(path, kFileCost) ? composeYaml(text.toUtf8()) : YamlGraph();
         if (!graph) {
             const int line = graph.error().line;
-            const bool isOdd = text.section(u'\n', qMax(line - 2, 0), line - 1).contains(oddSpace);
-            const QString hint = isOdd ? "; replace tabs and no-break spaces with spaces" : "";
+            const bool hasTab = text.section(u'\n', qMax(line - 2, 0), line - 1).contains(u'\t');
+            const QString hint = hasTab ? "; replace tabs with spaces" : "";
             context.reject(
                 {start.file, start.line + line}, "Invalid YAML: " + graph.error().text() + hint);
         } else if (!graph->nodes.empty()) {

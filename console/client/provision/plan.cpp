@@ -362,9 +362,10 @@ Result<void> healthGate(const QList<HealthProblem> &before, const QList<HealthPr
 {
     for (const HealthProblem &problem : now) {
         const auto old = std::ranges::find(before, problem.id, &HealthProblem::id);
-        // Release 0.5 gave an exposed CA only as advice.
+        // Release 0.5 does not report the problems of a CA.
         const bool isExpected = problem.rule == u"node.oldAgent" ||
-                                problem.rule == u"node.oldEngine" || problem.rule == u"ca.exposed";
+                                problem.rule == u"node.oldEngine" ||
+                                problem.rule.startsWith(u"ca.");
         if (!isExpected && (old == before.end() || old->severity < problem.severity))
             return fail(code::conflict, problem.summary + ": " + problem.cause);
     }

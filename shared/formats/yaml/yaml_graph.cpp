@@ -2,6 +2,7 @@
 #include "shared/formats/yaml/yaml_graph.h"
 
 #include <QHash>
+#include <QRegularExpression>
 #include <QScopeGuard>
 #include <algorithm>
 #include <optional>
@@ -9,6 +10,18 @@
 
 namespace qd {
 namespace {
+
+/// It looks like a space, but YAML takes it for a letter. Text from a web page often has some.
+constexpr char kNoBreakSpace[] = "\xc2\xa0";
+constexpr QLatin1String kNoBreakSpaceProblem("replace the no-break space (U+00A0) with a space");
+
+/// For the first unquoted word of a line: whether it has one in place of the indentation, or of the
+/// space after a dash or a key. That is valid YAML, but not the structure that its author sees.
+bool hidesStructure(const QByteArray &scalar)
+{
+    static const QRegularExpression start(QStringLiteral(R"(\A(-|[\w./-]+:)?\xa0)"));
+    return scalar.contains(kNoBreakSpace) && start.match(QString::fromUtf8(scalar)).hasMatch();
+}
 
 QByteArray bytesOf(const yaml_char_t *text, qsizetype size = -1)
 {
@@ -27,10 +40,18 @@ YamlError syntaxError(const yaml_parser_t &parser, const QByteArray &text)
     // For an invalid character, libyaml reports a byte offset instead of a line.
     const bool hasOffset = parser.error == YAML_READER_ERROR;
     const auto offset = qsizetype(parser.problem_offset);
-    return {
+    YamlError error{
         hasOffset ? int(text.left(offset).count('\n')) + 1 : int(parser.problem_mark.line) + 1,
         parser.problem != nullptr ? QString::fromUtf8(parser.problem)
                                   : QStringLiteral("the document cannot be read")};
+
+    // The parser may notice it only in the next line.
+    const QString decoded = text.contains(kNoBreakSpace) ? QString::fromUtf8(text) : QString();
+    for (int line = error.line; line >= std::max(error.line - 1, 1); --line) {
+        if (decoded.section(u'\n', line - 1, line - 1).contains(QChar::Nbsp))
+            return {line, error.problem + QStringLiteral("; ") + kNoBreakSpaceProblem};
+    }
+    return error;
 }
 
 /// Builds the graph from libyaml's events. libyaml's own loader has no limits, takes quadratic time
@@ -61,6 +82,7 @@ private:
     qsizetype m_totalNodes = 0;
     qsizetype m_totalBytes = 0;
     int m_line = 0;
+    int m_scalarLine = 0; ///< of the latest scalar
 };
 
 size_t Composer::create(YamlGraph::Node node, const yaml_char_t *anchor)
@@ -134,6 +156,9 @@ std::optional<YamlError> Composer::take(const yaml_event_t &event)
              .tag = bytesOf(data.scalar.tag),
              .isPlain = data.scalar.style == YAML_PLAIN_SCALAR_STYLE},
             data.scalar.anchor));
+        if (std::exchange(m_scalarLine, m_line) != m_line && m_graph.nodes.back().isPlain &&
+            hidesStructure(m_graph.nodes.back().text))
+            return YamlError{m_line, kNoBreakSpaceProblem};
         break;
     case YAML_SEQUENCE_START_EVENT:
         open(YamlNode::Kind::List, data.sequence_start.anchor, data.sequence_start.tag);

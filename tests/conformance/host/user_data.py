@@ -88,6 +88,17 @@ class Machine(MachineCase):
         self.assertEqual(self.sh("getent shadow qd-fan | cut -d: -f2"), "!")
 
     @proves()
+    def test_keys_get_a_home_directory(self):
+        key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI" + "A" * 43 + " pat@example.test"
+        self.apply(f"users: [{{name: qd-service, system: true, ssh-authorized-keys: [{key}]}}]")
+        self.addCleanup(self.sh, "rm -f /var/lib/coreos-install/ignition")  # a Butane config is applied only once
+        self.apply(("variant: flatcar\nversion: 1.1.0\npasswd:\n  users:\n"
+                    f"    - {{name: qd-nohome, no_create_home: true, ssh_authorized_keys: [{key}]}}").encode())
+        for user in ("qd-service", "qd-nohome"):
+            self.assertEqual(self.sh(f"cd ~{user}; stat -c '%U %a' .; ls -A").split(), [user, "700", ".ssh"])
+            self.assertIn(key, self.sh(f"cat ~{user}/.ssh/authorized_keys"))
+
+    @proves()
     def test_an_absent_unit_is_skipped_and_empty_content_is_no_content(self):
         document = """coreos:
   units:

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Node certificates on bare agents: wrong clocks, members that lag, and joining after a CA rotation."""
 import os
+import socket
 import ssl
 import subprocess
 import time
@@ -47,6 +48,26 @@ class AccessNodes(Case):
         agent.start(env=fake_clock.environment(offset))
         self.assertGreater(self.valid_from(agent), time.time() + 360 * 86400)
         return offset
+
+    @proves()
+    def test_a_ca_from_a_fast_clock_is_named_and_replaced(self):
+        agent = self.agent(1)
+        agent.must("init", *agent.setup(), env=fake_clock.environment("+30d"))
+        agent.start().await_health()
+
+        def health():
+            return self.ctl(agent, "cluster", "health").stdout
+
+        def connect_as_kubectl():
+            context = ssl.create_default_context(cafile=f"{agent.dir}/state/pki/ca.crt")
+            with socket.create_connection((agent.address, 6443), 10) as plain:
+                context.wrap_socket(plain, server_hostname="kubernetes").close()
+        wait_for(lambda: "CA is not valid at this time" in health(), 30, "health names the CA")
+        self.assertIn("qdctl access rotate-ca", health())
+        self.assertRaisesRegex(ssl.SSLError, "not yet valid", connect_as_kubectl)
+        self.assertEqual(self.ctl(agent, "access", "rotate-ca").returncode, 0)
+        wait_for(lambda: "CA is not valid" not in health(), 30, "the problem ends")
+        connect_as_kubectl()
 
     @proves()
     def test_a_start_with_the_clock_a_year_ahead_heals(self):

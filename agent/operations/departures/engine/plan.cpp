@@ -112,7 +112,7 @@ QStringList keysToMarkWiped(const State &state, const QString &machineId)
 health::Problems exposures(const Cluster &cluster)
 {
     const State &state = cluster.access;
-    health::Problems advice;
+    health::Problems problems;
     for (const auto &[key, voter] : state.keys.asKeyValueRange()) {
         if (!isRemovedVoter(state, voter) || !hasLiveCaKey(state, voter))
             continue;
@@ -128,10 +128,22 @@ health::Problems exposures(const Cluster &cluster)
             cause = "It is a worker now, but the key may survive on its disk";
         else if (!rootKeysOf(state, voter).isEmpty() && keysToRevoke(cluster).isEmpty())
             cause += ". Its root stays an admin until you pair another one";
-        advice << health::problemOf(
+        problems << health::problemOf(
             "ca.exposed", health::Severity::Warning, {security::accessId(key), voter.name}, cause);
     }
-    return advice;
+    return problems;
+}
+
+health::Problems invalidCa(const QSslCertificate &ca, const QDateTime &now)
+{
+    const auto text = [](const QDateTime &time) {
+        return time.toUTC().toString(u"yyyy-MM-dd HH:mm") + " UTC";
+    };
+    if (ca.isNull() || (ca.effectiveDate() <= now && now <= ca.expiryDate()))
+        return {};
+    const QString cause = "It is valid from " + text(ca.effectiveDate()) + " to " +
+                          text(ca.expiryDate()) + ", so kubectl refuses the cluster";
+    return {health::problemOf("ca.invalid", health::Severity::Error, {"ca", "ca"}, cause)};
 }
 
 } // namespace qd::departures

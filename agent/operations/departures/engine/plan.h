@@ -28,5 +28,7 @@ QStringList keysToRevoke(const Cluster &cluster);
 QStringList keysToMarkWiped(const access::State &state, const QString &machineId);
 /// One row for each removed voter that may have the key of the current or the next CA.
 health::Problems exposures(const Cluster &cluster);
+/// The agents ignore the dates of their CA, but kubectl and the clients in pods do not.
+health::Problems invalidCa(const QSslCertificate &ca, const QDateTime &now);
 
 } // namespace qd::departures

@@ -90,6 +90,12 @@ private Q_SLOTS:
             QStringList{
                 QStringLiteral("line 1: error: must be \"#cloud-config\" or begin with \"#!\"")});
     }
+    void whatHidesTheHeaderIsNamed()
+    {
+        QVERIFY(findingsOf("---\n#cloud-config\n").value(0).contains("remove the \"---\""));
+        QVERIFY(findingsOf("\n#cloud-config\n").value(0).contains("remove the lines"));
+        QVERIFY(findingsOf("#cloud-config\xc2\xa0\n").value(0).contains("no-break space"));
+    }
     void addressesArePutInAsText()
     {
         QD_PROVES("U9", "A77");

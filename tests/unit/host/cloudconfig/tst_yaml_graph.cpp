@@ -38,6 +38,21 @@ private Q_SLOTS:
         }
     }
 
+    void aNoBreakSpaceIsNamedUnlessItIsText()
+    {
+        const auto read = [](QByteArray text) { return readYaml(text.replace("~", "\xc2\xa0")); };
+        for (const char *text :
+             {"a:\n~~b: 1\n", "a:\n  b:~1\n", "a:\n  -~b\n", "a: 1\n ~b: 2\n", "a: 1\nb:~2\nc: 3\n",
+              "a:\n  - ~b: 1\n"}) {
+            const auto root = read(text);
+            QVERIFY2(!root && root.error().problem.contains("no-break space"), text);
+            QCOMPARE(root.error().line, 2);
+        }
+        for (const char *text :
+             {"a: 10~km\n", "a: ~\n", "a: Note:~b\n", "- '~'\n", "a: |\n  ~b:~c\n", "# ~\na: 1\n"})
+            QVERIFY2(read(text), text);
+    }
+
     void invalidAliasesAreNamed()
     {
         QCOMPARE(readYaml("a: *b\n").error().problem, QString("found undefined alias"));
