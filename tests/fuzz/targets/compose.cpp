@@ -47,6 +47,10 @@ QByteArrayList composeSeeds()
         "    command: sh -c 'a \"$$(b)\"'\n    ports: ['127.0.0.1:80-81:90-91/udp', 5]\n"
         "  b: {extends: a, depends_on: {a: {condition: service_healthy}}}\n"
         "\fexport T=\"a\"\nB='x\ny' # c\nC=${T:+b} #\n\fservices: {a: {ports: !reset []}}\n",
+        "services:\n  a:\n    image: a\n    volumes: [/x, '/y:/y:rshared']\n    runtime: runc\n"
+        "    post_start: [{command: a b, environment: [A=1]}]\n"
+        "    deploy: {placement: {constraints: [node.role != worker, node.labels.a==b]}}\n"
+        "  b: {image: b, volumes_from: ['a:ro'], security_opt: ['label:type:t']}\n",
         "services:\n  a_b:\n    image: a\n    volumes:\n    - ./conf:/c:ro\n    - v:/v\n    - /x\n"
         "    secrets: [s]\n    healthcheck: {test: x, interval: 1m}\n    mem_limit: 1g\n"
         "    networks: {n: {aliases: [c]}}\n    extra_hosts: {h: 10.0.0.1}\n"

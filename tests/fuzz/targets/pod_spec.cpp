@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kubelet/engine/launch_plan.h"
 #include "agent/kube/kubelet/engine/pod_machine.h"
+#include "agent/kube/kubelet/engine/seccomp_profile.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {
@@ -9,7 +10,7 @@ namespace {
 using namespace kube;
 using namespace kube::kubelet;
 
-/// The input is a pod that has not been validated, and also the node's resolv.conf.
+/// The input is a pod that has not been validated, the node's resolv.conf, and a seccomp profile.
 Finding checkPodSpec(const QByteArray &input)
 {
     const State state;
@@ -34,6 +35,10 @@ Finding checkPodSpec(const QByteArray &input)
     const auto sandbox = planPodSandbox(inputs.pod, node);
     if (sandbox.extraHosts.count('\n') != arrayAt(inputs.pod, "spec.hostAliases").size())
         finding.complaint = "a host alias has added a line";
+    const auto filter = resolveSeccompProfile(input, {"x86_64", {6, 1}, {"CAP_KILL"}});
+    finding.way += filter ? 's' : '-';
+    if (filter && parseJsonObject(filter->toUtf8()).value().contains(u"listenerPath"))
+        finding.complaint = "a seccomp filter names a socket of the node";
     PodMachine(inputs.pod).step({.nowMs = 1});
     return finding;
 }
@@ -42,6 +47,10 @@ QByteArrayList podSpecSeeds()
 {
     return {
         "search a b\nnameserver 192.0.2.1\noptions ndots:2\n",
+        R"json({"defaultAction":"SCMP_ACT_ERRNO","listenerPath":"/s",
+            "archMap":[{"architecture":"SCMP_ARCH_X86_64","subArchitectures":["SCMP_ARCH_X86"]}],
+            "syscalls":[{"name":"kill","includes":{"caps":["CAP_KILL"],"minKernel":"4.8"},
+                         "excludes":{"arches":["arm"]}}]})json",
         R"json({"metadata":{"name":"p","labels":{"a":"b"}},"spec":{"dnsPolicy":"Default",
             "hostAliases":[{"ip":"192.0.2.2","hostnames":["a\nb"]}],"activeDeadlineSeconds":5,
             "volumes":[{"name":"v","downwardAPI":{"items":[

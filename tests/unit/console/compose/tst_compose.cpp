@@ -353,10 +353,9 @@ private Q_SLOTS:
     void warnsWithTheLine()
     {
         for (const char *setting :
-             {"logging: {driver: gelf}", "devices: [vendor/gpu=all]", "build: .",
-              "restart: sometimes", "ports: ['22:22']", "user: $U", "deploy: {mode: global}",
-              "volumes: ['./conf:/c']", "volumes: ['./none.conf:/c']", "command: a && b",
-              "extra_hosts: ['h:nowhere']", "security_opt: ['seccomp:x']"}) {
+             {"logging: {driver: gelf}", "build: .", "restart: sometimes", "ports: ['22:22']",
+              "user: $U", "volumes: ['./conf:/c']", "volumes: ['./none.conf:/c']",
+              "command: a && b", "cpu_shares: 512", "develop: {watch: [a]}"}) {
             const QString problems = problemsOf(convertService(setting));
             QVERIFY2(problems.startsWith("compose.yaml:4: "), qPrintable(setting + problems));
         }
@@ -388,6 +387,10 @@ private Q_SLOTS:
             {"volumes: ['v:/v']", "not defined"},
             {"env_file: none", "Cannot read"},
             {"mem_limit: lots", "a size"},
+            {"devices: [vendor/gpu=all]", "expected a device"},
+            {"deploy: {mode: global}", "deploy.mode: global is not supported"},
+            {"extra_hosts: ['h:nowhere']", "NAME=ADDRESS"},
+            {"security_opt: ['seccomp:x']", "Cannot read"},
             {"network_mode: container:x", "network mode"},
             {"volumes: ['a_b:/a', 'a-b:/b']\nvolumes: {a_b: , a-b: }", "share the claim"},
             {"ports: [1-65535]", "limit"},

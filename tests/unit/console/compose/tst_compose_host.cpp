@@ -255,6 +255,95 @@ private Q_SLOTS:
         expectParts(outcomeOn({}, file + "true"), {"ulimits is not supported", "!docker-host"});
     }
 
+    void aSettingThatCannotWorkIsRefused()
+    {
+        for (const char *settings :
+             {"runtime: runsc",
+              "cpuset: 0",
+              "cgroup_parent: a",
+              "uts: host",
+              "pid: container:x",
+              "ipc: service:b\n  b: {image: i}",
+              "storage_opt: {size: 1g}",
+              "userns_mode: keep-id",
+              "blkio_config: {weight: 1}",
+              "pre_start: [{command: a}]",
+              "use_api_socket: true",
+              "security_opt: [systempaths=unconfined]",
+              "volumes_from: ['container:x']",
+              "networks: [n]\nnetworks: {n: {driver: weave}}",
+              "networks: [n]\nnetworks: {n: {driver_opts: "
+              "{com.docker.network.bridge.host_binding_ipv4: 127.0.0.1}}}",
+              "volumes: [{type: bind, source: /a, target: /a, bind: {recursive: disabled}}]",
+              "volumes: ['/a:/a:readonly']",
+              "volumes: ['./a:/a:rshared']",
+              "volumes: [{type: bind, source: ./a, target: /a, bind: {create_host_path: false}}]",
+              "deploy: {placement: {constraints: [node.id == 1]}}",
+              "deploy: {placement: {max_replicas_per_node: 2}}"}) {
+            expectParts(outcomeOn({}, settings), {"error compose.yaml:"});
+            expectParts(outcomeOn({}, settings, true), {"error compose.yaml:"});
+        }
+        // No list has these. What the converter does not read is refused all the same.
+        for (const char *settings :
+             {"stop_signal: 'a b'", "volumes: ['v:/a:rslave']\nvolumes: {v: }", "tmpfs: /a:dev"})
+            expectParts(outcomeOn({}, settings), {"error compose.yaml:4:", "not supported"});
+        for (const char *settings :
+             {"pre_stop: [{command: a}]", "volumes: ['/a:/a:rshared']",
+              "security_opt: [seccomp=a]"})
+            expectParts(outcomeOn({}, settings, true), {"error", "needs Quarterdeck's nodes"});
+    }
+
+    void aHarmlessOrEmptySettingIsAccepted()
+    {
+        for (const char *settings :
+             {"runtime: runc", "runtime: ''", "cpuset: ''", "pid: ''", "ipc: shareable",
+              "cgroup: private", "userns_mode: host", "storage_opt: {}", "use_api_socket: false",
+              "volumes: [{type: bind, source: /a, target: /a, bind: {propagation: rprivate}}]",
+              "\nnetworks: {unused: {driver: weave}}"})
+            expectParts(outcomeOn({}, settings), {"!error", "!warning"});
+        for (const char *settings :
+             {"oom_kill_disable: true", "memswap_limit: 1g", "pull_policy: daily",
+              "restart: always\n    deploy: {restart_policy: {condition: any, delay: 5s}}",
+              "network_mode: host\n    hostname: h\n    ports: [80]",
+              "networks: [n]\nnetworks: {n: {enable_ipv6: true, driver_opts: "
+              "{com.docker.network.bridge.name: br-a}}}"})
+            expectParts(outcomeOn({}, settings), {"!error", "is ignored"});
+    }
+
+    void olderNodesCannotIgnoreASetting()
+    {
+        const QString guard = "setting-needs-a-newer-quarterdeck-node";
+        for (const char *settings :
+             {"volumes: [/a]", "volumes: ['/a:/a:shared']", "post_start: [{command: a}]",
+              "group_add: [video]", "volumes_from: [b]\n  b: {image: i}",
+              "volumes: [{type: bind, source: /a, target: /a, bind: {create_host_path: false}}]"})
+            expectParts(outcomeOn({}, settings), {guard, "!warning"});
+        expectParts(outcomeOn({}, "cpu_quota: 50000"), {"limits:{cpu:500m}", u'!' + guard});
+    }
+
+    void anAnonymousVolumeKeepsAnEarlierClaim()
+    {
+        const QByteArray file = "volumes: [/data]\n  b: {image: i, volumes_from: [a]}";
+        expectParts(outcomeOn({}, file), {"anonymousVolumes:[/data]", "!a-data"});
+        const QString earlier = outcomeOn({{{"shop", "a-data"}}}, file);
+        expectParts(earlier, {"!anonymousVolumes", "!b-data"});
+        QCOMPARE(earlier.count("mountPath:/data,name:a-data"), 2);
+    }
+
+    void volumesFromYieldsToLaterAndOwnMounts()
+    {
+        const QString outcome = outcomeOn(
+            {}, "volumes_from: [b, 'c:ro']\n    volumes: ['own:/x']\n"
+                "  b: {image: i, volumes: ['b:/x', 'b:/y', 'b:/z', {type: tmpfs, target: /t}]}\n"
+                "  c: {image: i, volumes: ['c:/y']}\nvolumes: {own: , b: , c: }");
+        expectParts(
+            outcome, {"volumeMounts:[{mountPath:/x,name:own},{mountPath:/y,name:c,readOnly:true},"
+                      "{mountPath:/z,name:b}]",
+                      "depends-on:Deployment/b=ready,Deployment/c=ready"});
+        expectParts(
+            outcomeOn({}, "volumes_from: [b]\n  b: {image: i, volumes_from: [a]}"), {"Circular"});
+    }
+
     void anInvalidSettingIsAnError()
     {
         for (const char *settings :

@@ -5,6 +5,7 @@
 #include "agent/kube/kubelet/engine/log_layout.h"
 #include "agent/kube/kubelet/engine/pod_machine.h"
 #include "agent/kube/kubelet/engine/pressure.h"
+#include "agent/kube/kubelet/engine/seccomp_profile.h"
 #include "agent/kube/kubelet/pod_files.h"
 #include "tests/support/proof.h"
 
@@ -324,6 +325,47 @@ private Q_SLOTS:
             podWith("{'imagePullSecrets':[{'name':'missing'},{'name':'pull'},{'name':'pull'}]}");
         const std::pair<QString, QString> login{"r", "YTpi"};
         QCOMPARE(pullCredentials({m_state, pod, {}, {}}), QList({login, login}));
+    }
+
+    void resolvesDockersSeccompProfiles()
+    {
+        const SeccompTarget target{"x86_64", {6, 1, 0}, {"CAP_A", "CAP_B"}};
+        const auto resolve = [&target](const QByteArray &fields) {
+            const QJsonObject profile = quotedJson("{'defaultAction':'D'," + fields + "}");
+            return resolveSeccompProfile(QString::fromUtf8(toCompactJson(profile)), target)
+                .map([](const QString &filter) { return quotedJson(filter.toUtf8()); });
+        };
+        QCOMPARE(
+            resolve("'listenerPath':'/s','syscalls':[{'name':'a','errnoRet':2}],'archMap':["
+                    "{'architecture':'SCMP_ARCH_X86_64','subArchitectures':['SCMP_ARCH_X86']},"
+                    "{'architecture':'SCMP_ARCH_AARCH64'}]")
+                .value(),
+            quotedJson("{'defaultAction':'D','syscalls':[{'names':['a'],'errnoRet':2}],"
+                       "'architectures':['SCMP_ARCH_X86','SCMP_ARCH_X86_64']}"));
+        for (const char *fields : {"'syscalls':{}", "'syscalls':[1]", "'syscalls':[{'names':'a'}]"})
+            QVERIFY(!resolve(fields));
+
+        // Each condition, with whether all and whether any of its parts hold.
+        const QList<std::tuple<QByteArray, bool, bool>> conditions{
+            {"{}", true, false},
+            {"{'arches':['arm','amd64']}", true, true},
+            {"{'arches':['arm64']}", false, false},
+            {"{'caps':['CAP_A','CAP_B']}", true, true},
+            {"{'caps':['CAP_A','CAP_C']}", false, true},
+            {"{'minKernel':'6.1'}", true, true},
+            {"{'minKernel':'6.10'}", false, false},
+            {"{'minKernel':'4.8','caps':['CAP_C']}", false, true}};
+        for (quint32 seed = 0; seed < 100; ++seed) {
+            QRandomGenerator random(seed);
+            const auto &included = conditions[random.bounded(int(conditions.size()))];
+            const auto &excluded = conditions[random.bounded(int(conditions.size()))];
+            const auto filter = resolve(
+                "'syscalls':[{'names':['a'],'includes':" + std::get<0>(included) +
+                ",'excludes':" + std::get<0>(excluded) + "}]");
+            QCOMPARE(
+                arrayAt(filter.value(), "syscalls").size(),
+                int(std::get<1>(included) && !std::get<2>(excluded)));
+        }
     }
 
     void readsOnlyItsOwnStoredFormat()
