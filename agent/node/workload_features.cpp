@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/workload_features.h"
 
+#include "agent/cluster/config/external_etcd.h"
 #include "agent/containers/docker/engine.h"
 #include "agent/containers/images/image_service.h"
 #include "agent/containers/native/bridge_firewall.h"
@@ -19,6 +20,7 @@
 #include "agent/node/removal.h"
 
 #include <QFile>
+#include <QUrl>
 #include <unistd.h>
 
 namespace qd::node {
@@ -34,6 +36,29 @@ QString whyNoContainers(const Config &config)
     if (geteuid() != 0)
         return QStringLiteral("Containers need an agent that runs as root.");
     return {};
+}
+
+/// What must work while the overlay's tunnel does not: SSH, and all that leads to the store. Other
+/// nodes have the default ports, or most likely the same as this one.
+QList<quint16> directPortsOf(const Config &config)
+{
+    constexpr quint16 ssh = 22;
+    const Config usual;
+    QList<quint16> ports{
+        ssh,
+        usual.controlPort,
+        usual.peerPort,
+        usual.kubePort,
+        config.controlPort,
+        config.peerPort,
+        config.kubePort};
+    // The agent has not come this far if it uses an external etcd and cannot read the file.
+    const auto stored =
+        loadExternalEtcd(config.paths.externalEtcd()).value_or(ExternalEtcdOptions());
+    const QString endpoints = overridden(stored, config.externalEtcd).value("endpoints");
+    for (const QString &url : endpoints.split(u',', Qt::SkipEmptyParts))
+        ports << quint16(QUrl(url.trimmed()).port(usual.etcdPort));
+    return ports;
 }
 
 /// Each member may use those above it.
@@ -118,7 +143,8 @@ control::Feature startWorkloads(const control::FeatureContext &context, const Co
     const auto wasRemoved = [paths] { return isRemovedNode(paths); };
     all->mesh = mesh::start(
         context, {core.config, all->networkStatus, *all->firewall, core.restart, wasRemoved});
-    all->network = network::start(context, all->networkStatus, *all->firewall, wasRemoved);
+    all->network = network::start(
+        context, all->networkStatus, *all->firewall, wasRemoved, directPortsOf(core.config));
 
     all->docker = std::make_unique<docker::Engine>(context);
     runtimes.push_back(&all->docker->runtime());

@@ -21,7 +21,7 @@ RequestDialog {
         [qsTr("Diagnose"), "node.silent overlay.unreachable overlay.link service.rules dns.down "
          + "overlay.mtu check.node check.failed controller.failing work.overdue", "doctor"],
         [qsTr("Open network"), "overlay.down overlay.warning overlay.firewall overlay.unencrypted "
-         + "overlay.public mesh.node mesh.link", "overlayNode"],
+         + "overlay.plain mesh.node mesh.link", "overlayNode"],
         [qsTr("Open settings"), "site.checkpoint", "autonomy"],
         [qsTr("Open settings"), "encryption.key encryption.pending", "encryption"],
         [qsTr("Open settings"), "address.down address.pending", "address"],

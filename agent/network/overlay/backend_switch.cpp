@@ -2,7 +2,7 @@
 #include "agent/network/overlay/backend_switch.h"
 
 #include "agent/cluster/control/event_sink.h"
-#include "agent/cluster/control/node_links.h"
+#include "agent/cluster/control/peers.h"
 #include "agent/network/overlay/engine/json_object.h"
 #include "agent/network/overlay/engine/wireguard_config.h"
 #include "agent/store/client/operations.h"
@@ -21,6 +21,12 @@ constexpr int kSwitchCheckDeadlineMs = 15'000;
 
 } // namespace
 
+QString backendNameIn(const QByteArray &config)
+{
+    const auto parsed = parseNetworkConfig(config);
+    return parsed ? backendName(parsed->backend) : QStringLiteral("none");
+}
+
 BackendSwitch::BackendSwitch(const control::FeatureContext &context, LocalCheck checkHere)
     : m_store(context.store)
     , m_events(context.events)
@@ -32,20 +38,24 @@ BackendSwitch::BackendSwitch(const control::FeatureContext &context, LocalCheck 
 Task<> BackendSwitch::run(QString configKey, api::NetworkBackend request)
 {
     const bool encrypts = request.name == backendName(Backend::WireGuard);
-    if (!encrypts && request.name != backendName(Backend::Vxlan))
-        co_return invalid(
-            "Invalid back end " + quoted(request.name) + "; expected wireguard or vxlan");
     const auto stored = co_await store::quorumGet(m_store, configKey);
-    if (!stored && stored.error().code == code::keyNotFound)
+    if (!isOkOrKeyNotFound(stored))
+        co_return fail(stored.error());
+    const auto choice = store::putRequest(kUnencryptedKey, kChosenByAdmin);
+    if (!encrypts && request.name != backendName(Backend::Vxlan)) {
+        if (request.name != backendNameIn(stored ? stored->node.value : QByteArray()))
+            co_return invalid(
+                "Invalid back end " + quoted(request.name) + "; expected wireguard or vxlan");
+        QD_CO_TRY(co_await store::write(m_store, choice));
+        co_return {};
+    }
+    if (!stored)
         co_return fail(code::notFound, "The cluster has no pod network. Run qdctl network enable");
-    QD_CO_TRY(stored);
     const QByteArray original = stored->node.value;
     QD_CO_TRY_ASSIGN(steps, switchSteps(original, encrypts ? Backend::WireGuard : Backend::Vxlan));
 
-    if (!encrypts) { // first, or the leader would switch back
-        const auto choice = store::putRequest(kUnencryptedKey, kChosenByAdmin);
+    if (!encrypts) // first, or the leader would switch back
         QD_CO_TRY(co_await store::write(m_store, choice));
-    }
 
     QByteArray current = original;
     if (!request.force) {
@@ -68,7 +78,12 @@ Task<> BackendSwitch::run(QString configKey, api::NetworkBackend request)
         }
     }
     QD_CO_TRY(co_await replace(configKey, current, steps->last()));
-    if (steps->size() > 1) {
+    if (encrypts) {
+        const auto forget = store::deleteRequest(kUnencryptedKey);
+        if (const auto gone = co_await store::write(m_store, forget); !isOkOrKeyNotFound(gone))
+            co_return fail(gone.error());
+    }
+    if (steps->last() != original) {
         m_events.record(
             {.severity = ClusterEvent::Severity::Info,
              .kind = "network.changed",
@@ -86,14 +101,17 @@ Task<> BackendSwitch::run(QString configKey, api::NetworkBackend request)
 
 Task<> BackendSwitch::checkNode(control::Member node, api::NetworkSwitchCheck check)
 {
-    const auto callThere = [&](const auto &done) {
-        m_nodes.links().call(
-            node.nodeId, api::kNodeNetworkCheck.name, api::toMap(check), kSwitchCheckDeadlineMs,
-            [done](const Result<QCborMap> &reply) { done(reply.map([](const QCborMap &) {})); });
-    };
-    auto checking =
-        node.nodeId == m_nodes.self() ? m_checkHere(check) : fromCallback<void>(callThere);
-    const auto checked = co_await checking;
+    Result<void> checked;
+    if (node.nodeId == m_nodes.self()) {
+        checked = co_await m_checkHere(check);
+    } else {
+        const auto support = co_await control::callPeer(
+            m_nodes, node.nodeId, api::kNodeNetworkCheck, check, kSwitchCheckDeadlineMs);
+        if (!support)
+            checked = fail(support.error());
+        else if (check.tools && !support->nodeTraffic)
+            checked = fail(code::unsupported, "Upgrade this node first");
+    }
     if (checked)
         co_return {};
     co_return fail(code::conflict, node.name + ": " + checked.error().text());

@@ -12,6 +12,9 @@ namespace qd::network {
 inline const QString kUnencryptedKey = QStringLiteral("/_qd/network/unencrypted");
 inline constexpr char kChosenByAdmin[] = "chosen";
 
+/// The name by which an admin chooses to keep this configuration. "none" without a pod network.
+QString backendNameIn(const QByteArray &config);
+
 /// Moves a running network between vxlan and wireguard. Its only state is the stored configuration,
 /// so any voter can complete an interrupted switch, and of two concurrent ones only one continues.
 class BackendSwitch {

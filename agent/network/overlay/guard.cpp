@@ -58,13 +58,14 @@ void Guard::watchBridge()
     check();
 }
 
-Task<> Guard::setOverlay(const std::optional<Assignment> &assignment, int uplink)
+Task<> Guard::setOverlay(
+    const std::optional<Assignment> &assignment, int uplink, const NodeTraffic &traffic)
 {
     std::array<char, IF_NAMESIZE> name{};
     m_inputs.uplink = if_indextoname(uint(uplink), name.data());
     m_inputs.assignment = assignment;
     Q_EMIT m_firewall.overlaySet(assignment);
-    const QByteArray script = guardOverlayScript(assignment, uplink);
+    const QByteArray script = guardOverlayScript(assignment, uplink, traffic);
     if (std::exchange(m_overlayScript, script) != script)
         update();
     return waitUntil(this, &Guard::attempted, [this, version = m_desiredVersion] {

@@ -19,7 +19,8 @@ public:
     /// For a node that can run containers.
     void watchBridge();
     /// Ends after an attempt to install the rules.
-    Task<> setOverlay(const std::optional<Assignment> &assignment, int uplink);
+    Task<> setOverlay(
+        const std::optional<Assignment> &assignment, int uplink, const NodeTraffic &traffic = {});
     /// For a node that has left the cluster, just before the agent exits. Blocks.
     void removeNow();
 

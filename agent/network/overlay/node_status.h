@@ -24,6 +24,8 @@ public:
     };
 
     std::optional<MeshRoutes> mesh; ///< set if the node has a tunnel
+    /// Whether the overlay's lease names the node's IP address, without NAT. Unset until it runs.
+    std::optional<bool> leasesNodeIp;
 
     /// Empty if there is none.
     QString problem(Part part) const { return m_problems.value(part); }

@@ -50,6 +50,18 @@ Result<void> checkUplink(const NetworkConfig &config, const Uplink &uplink)
     return {};
 }
 
+NodeTraffic nodeTrafficOf(const Plan &plan, const QList<quint16> &directPorts)
+{
+    NodeTraffic traffic{plan.uplink.address, plan.uplink.publicIp, {}, directPorts};
+    for (const Peer &peer : plan.assignment.peers) {
+        const bool isMeshLink =
+            plan.mesh && (plan.isOnMesh() || plan.mesh->network.contains(peer.holder.publicIp));
+        if (!isMeshLink)
+            traffic.peers << peer.holder.publicIp;
+    }
+    return traffic;
+}
+
 Task<> probePeers(Assignment assignment)
 {
     QList<Ipv4> targets;
@@ -329,7 +341,8 @@ Task<> Overlay::applyAssignment(Plan plan)
         const auto defaultRoute = co_await finding;
         outside = defaultRoute ? defaultRoute->index : 0;
     }
-    auto guarding = m_setup.guard.setOverlay(guarded, outside);
+    const NodeTraffic traffic = nodeTrafficOf(plan, m_setup.directPorts);
+    auto guarding = m_setup.guard.setOverlay(guarded, outside, traffic);
     QD_CO_TRY(co_await guarding);
     if (const QByteArray rules = firewallChanges({}, local); rules != m_firewallRules) {
         m_firewallRules.clear();
@@ -341,6 +354,8 @@ Task<> Overlay::applyAssignment(Plan plan)
     // Events of a new device were ignored until now, so look at it once more.
     if (m_monitor->setInterfaces(plan.uplink.index, report->dataPath.device))
         schedule(kKernelDelayMs);
+    m_setup.status.leasesNodeIp = traffic.address == traffic.publicIp &&
+                                  formatIpv4(traffic.address) == m_setup.settings.nodeIp;
     m_applied = std::move(plan);
     noteReport(*report);
     QD_CO_TRY(co_await updateDocker());
@@ -506,8 +521,9 @@ Task<> Overlay::checkSwitch(api::NetworkSwitchCheck check)
 {
     if (m_setup.status.mesh)
         co_return fail(code::conflict, "The pods use the mesh, which always encrypts");
+    const QString uplink = m_applied ? m_applied->uplink.name : QString();
     if (check.tools)
-        QD_CO_TRY(co_await m_host.checkWireGuardTools(check.kernel));
+        QD_CO_TRY(co_await m_host.checkWireGuard(check.kernel, uplink));
     if (!m_applied || m_published.state != OverlayNode::State::Ready)
         co_return fail(code::conflict, "The overlay is not ready: " + m_published.message);
     if (check.config.isEmpty())

@@ -31,6 +31,7 @@ public:
         Guard &guard;
         /// Whether the cluster's settings require a pod network.
         std::function<bool()> isRequired;
+        QList<quint16> directPorts; ///< see NodeTraffic
     };
     using Publish = std::function<void(const OverlayNode &)>;
     struct ProbeTarget {

@@ -68,7 +68,7 @@ class Service : public QObject {
 public:
     Service(
         const control::FeatureContext &context, NodeStatus &status, FirewallKeeper &firewall,
-        std::function<bool()> wasRemoved);
+        std::function<bool()> wasRemoved, QList<quint16> directPorts);
     ~Service() override;
 
 private:
@@ -81,6 +81,7 @@ private:
     Task<api::NetworkStatus> enable(QString range);
     Task<api::NetworkStatus> setBackend(api::NetworkBackend request);
     Task<> checkSwitch(api::NetworkSwitchCheck check);
+    Task<api::NetworkSwitchSupport> confirmSwitch(api::NetworkSwitchCheck check);
 
     Guard m_guard;
     Overlay::Setup m_setup;
@@ -97,13 +98,13 @@ private:
 
 Service::Service(
     const control::FeatureContext &context, NodeStatus &status, FirewallKeeper &firewall,
-    std::function<bool()> wasRemoved)
+    std::function<bool()> wasRemoved, QList<quint16> directPorts)
     : m_guard(context.store, firewall, context.workloads.stateDirectory)
     , m_setup{context.store,     context.membership,
               context.clock,     context.events,
               context.machineId, context.engineSocket,
               context.workloads, status,
-              firewall, m_guard, [this] { return m_cluster.isPodNetworkRequired(); }}
+              firewall, m_guard, [this] { return m_cluster.isPodNetworkRequired(); }, std::move(directPorts)}
     , m_wasRemoved(std::move(wasRemoved))
     , m_isWorker(context.isWorker)
     , m_nodes(context)
@@ -150,7 +151,7 @@ void Service::serve(rpc::Methods &methods)
         enable(call->podNetwork).spawn(this, call);
     });
     rpc::serveTask(methods, api::kNetworkSetBackend, this, &Service::setBackend, this);
-    rpc::serveTask(methods, api::kNodeNetworkCheck, this, &Service::checkSwitch, this);
+    rpc::serveTask(methods, api::kNodeNetworkCheck, this, &Service::confirmSwitch, this);
     rpc::serve(methods, api::kNetworkTest, [this](const auto &call) {
         if (call->node.isEmpty() && !m_setup.settings.unavailable.isEmpty())
             call.reply(fail(code::unsupported, m_setup.settings.unavailable));
@@ -253,13 +254,20 @@ Task<> Service::checkSwitch(api::NetworkSwitchCheck check)
     co_return {};
 }
 
+Task<api::NetworkSwitchSupport> Service::confirmSwitch(api::NetworkSwitchCheck check)
+{
+    QD_CO_TRY(co_await checkSwitch(check));
+    co_return api::NetworkSwitchSupport{.nodeTraffic = true};
+}
+
 } // namespace
 
 control::Feature start(
     const control::FeatureContext &context, NodeStatus &status, FirewallKeeper &firewall,
-    std::function<bool()> wasRemoved)
+    std::function<bool()> wasRemoved, QList<quint16> directPorts)
 {
-    return std::make_unique<Service>(context, status, firewall, std::move(wasRemoved));
+    return std::make_unique<Service>(
+        context, status, firewall, std::move(wasRemoved), std::move(directPorts));
 }
 
 } // namespace qd::network

@@ -9,9 +9,9 @@ namespace qd::network {
 /// Serves shared/protocol/api/methods/network.h, and runs the overlay as --overlay and the
 /// cluster's settings say. If `wasRemoved` returns true when the feature is destroyed, the node's
 /// network is cleaned up; otherwise it keeps forwarding without the agent. `status` and `firewall`
-/// must outlive it.
+/// must outlive it. NodeTraffic explains `directPorts`.
 control::Feature start(
     const control::FeatureContext &context, NodeStatus &status, FirewallKeeper &firewall,
-    std::function<bool()> wasRemoved);
+    std::function<bool()> wasRemoved, QList<quint16> directPorts);
 
 } // namespace qd::network

@@ -137,20 +137,18 @@ QList<Port> probePorts(const node::Config &config, const QString &address, bool 
     }
     if (!config.isOnMesh && config.containers && config.overlay != u"off") {
         add({kVxlanPort, true, {}}, "0.0.0.0");
-        if (network::isPublic(network::parseIpv4(address).value_or(0)))
-            add({kWireGuardPort, true, {}}, "0.0.0.0");
+        add({kWireGuardPort, true, {}}, "0.0.0.0");
     }
     return ports;
 }
 
-firewall::Needs expectedNeeds(const node::Config &config, const QString &address, bool asWorker)
+firewall::Needs expectedNeeds(const node::Config &config, bool asWorker)
 {
     network::Assignment overlay;
     overlay.config.backend = network::Backend::Vxlan;
     overlay.config.port = kVxlanPort;
     overlay.config.listenPort = kWireGuardPort;
-    // A cluster on public addresses may have either back end.
-    overlay.config.isSwitching = network::isPublic(network::parseIpv4(address).value_or(0));
+    overlay.config.isSwitching = true; // the cluster may have either back end
     const bool hasPods = config.containers && config.overlay != u"off";
     return firewall::needsOf(
         config, asWorker, config.isOnMesh, hasPods ? std::optional(overlay) : std::nullopt);
@@ -215,7 +213,7 @@ MachineFacts gatherFacts(const node::Config &config, const QString &address, boo
     timex clock = {};
     facts.isClockSynchronized = adjtimex(&clock) >= 0 && clock.maxerror < kMaxClockErrorUs;
     facts.firewallRules = firewall::readHostRules();
-    facts.firewallNeeds = expectedNeeds(config, address, asWorker);
+    facts.firewallNeeds = expectedNeeds(config, asWorker);
     facts.opensFirewall = config.openFirewall == u"auto" || config.openFirewall == u"on";
     facts.lacksPodUplink = config.containers && config.nodeIp.isEmpty() && address.contains(u':');
     facts.isInUserNamespace = config.containers && isInUserNamespace();

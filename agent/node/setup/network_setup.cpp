@@ -17,14 +17,14 @@ void printSetupWarning(const QString &text)
     fprintf(stderr, "warning: %s\n", qPrintable(text));
 }
 
-} // namespace
-
 bool isPublicAddress(const QString &text)
 {
     if (const auto ip = network::parseIpv4(text))
         return network::isPublic(*ip);
     return QHostAddress(text).isInSubnet(QHostAddress::parseSubnet(QStringLiteral("2000::/3")));
 }
+
+} // namespace
 
 Result<network::ClusterRanges> chooseRanges(const Config &config)
 {
@@ -48,10 +48,16 @@ bool chooseEncryption(const Config &config, const network::ClusterRanges &ranges
         printSetupWarning(
             config.address + " is a public address. Use a firewall to open the cluster's ports "
                              "only to its nodes and consoles");
-    if (!ranges.pods || !isPublicAddress(config.nodeIp.isEmpty() ? config.address : config.nodeIp))
+    if (!ranges.pods || QHostAddress(config.address).isLoopback()) // a local cluster
         return false;
-    const auto supported = network::Netlink::open().and_then(
-        [](const auto &netlink) { return network::WireGuard::checkSupport(*netlink); });
+
+    // On a private network, a node that may stay alone does not pay for wireguard-go's process.
+    const bool isPublic = isPublicAddress(config.nodeIp.isEmpty() ? config.address : config.nodeIp);
+    const auto supported = network::Netlink::open().and_then([isPublic](const auto &netlink) {
+        return network::WireGuard::checkSupport(*netlink, !isPublic);
+    });
+    if (!isPublic) // health reports plain text once there is a second node
+        return supported.has_value();
     if (supported)
         printSetupWarning("pod traffic crosses a public network, so it uses WireGuard. Allow UDP "
                           "port 8285 between the nodes");

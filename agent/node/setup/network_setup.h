@@ -6,14 +6,12 @@
 
 namespace qd::node {
 
-bool isPublicAddress(const QString &text);
-
 /// The ranges that `init` would give a new cluster, checked against this machine's routes. Without
 /// --pod-network, there is a pod network if this node can run the overlay. Changes nothing.
 Result<network::ClusterRanges> chooseRanges(const Config &config);
 
-/// Whether a new cluster's pod network starts with WireGuard: if its address is public, and this
-/// machine can run it. Prints a warning about a public address.
+/// Whether a new cluster's pod network starts with WireGuard: if this machine can run it.
+/// Prints a warning about a public address.
 bool chooseEncryption(const Config &config, const network::ClusterRanges &ranges);
 
 } // namespace qd::node

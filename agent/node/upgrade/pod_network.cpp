@@ -2,93 +2,119 @@
 #include "agent/node/upgrade/pod_network.h"
 
 #include "agent/cluster/control/interfaces.h"
-#include "agent/kube/kinds/replication.h"
 #include "agent/network/overlay/backend_switch.h"
 #include "agent/network/overlay/engine/flannel_options.h"
 #include "agent/network/overlay/engine/network_config.h"
-#include "agent/node/setup/network_setup.h"
 #include "agent/node/setup/setup.h"
+#include "agent/operations/ingress/engine/table.h"
 #include "shared/protocol/health/problems.h"
 #include "shared/protocol/model/etcd_error.h"
 
+#include <QHostAddress>
+
 namespace qd::upgrade {
+namespace {
+
+/// A switch of the back end waits for every node.
+constexpr int kSwitchDeadlineMs = 180'000;
+
+/// The nodes of a local cluster share one machine, and call each other at loopback addresses.
+bool spansMachines(const QList<control::Member> &members)
+{
+    return members.size() > 1 && std::ranges::none_of(members, [](const control::Member &member) {
+               return QHostAddress(member.address).isLoopback();
+           });
+}
+
+} // namespace
 
 PodNetwork::PodNetwork(const operations::Context &context)
     : m_context(context)
     , m_config(context.agent.store, network::kDefaultPrefix + "/config")
     , m_verdict(context.agent.store, network::kUnencryptedKey)
+    , m_ingress(context.agent.store, ingress::kSettingsKey)
 {
 }
 
-/// The other back ends cannot be switched, and are an admin's own choice. The mesh encrypts.
-bool PodNetwork::isExposed() const
+bool PodNetwork::needsEncryption() const
 {
+    if (m_context.config.isOnMesh || m_verdict.all().value({}) == network::kChosenByAdmin ||
+        !spansMachines(m_context.agent.membership.members()))
+        return false;
+    // Without a pod network, only the ingress carries users' data between the nodes.
+    if (m_config.all().isEmpty())
+        return !m_ingress.all().isEmpty();
     const auto config = network::parseNetworkConfig(m_config.all().value({}));
-    const bool isPlain =
-        config && (config->backend == network::Backend::Vxlan || config->isSwitching);
-    return isPlain && !m_context.config.isOnMesh &&
-           std::ranges::any_of(
-               m_context.agent.membership.members(), node::isPublicAddress,
-               &control::Member::address);
+    return !config || config->backend != network::Backend::WireGuard || config->isSwitching ||
+           !config->nodeTraffic.has_value();
 }
 
-bool PodNetwork::awaitsSwitch() const
+void PodNetwork::decide(operations::Step &step)
 {
+    const qsizetype nodeCount = m_context.agent.membership.members().size();
+    if (std::exchange(m_nodeCount, nodeCount) != nodeCount || m_verdict.all().isEmpty()) {
+        m_backoff.reset();
+        m_nextAttemptMs = 0;
+    }
+
+    // The nodes report an unfinished switch. It may be an admin's, and still running.
     const auto config = network::parseNetworkConfig(m_config.all().value({}));
-    return config && !config->isSwitching && m_verdict.all().isEmpty() && isExposed();
+    if (!needsEncryption() || (config && config->isSwitching))
+        return;
+    if (step.monotonicMs < m_nextAttemptMs)
+        step.repeatIn(m_nextAttemptMs - step.monotonicMs);
+    else
+        step.act("pod network", trySwitch(), kSwitchDeadlineMs);
 }
 
 Task<> PodNetwork::trySwitch()
 {
-    // This is stored first, so that no later leader makes a second attempt.
-    store::StoreClient &store = m_context.agent.store;
-    const auto begun =
-        store::putRequest(network::kUnencryptedKey, "The switch to WireGuard has not ended");
-    QD_CO_TRY(co_await operations::commit(store, store::ifUnchanged(begun, 0)));
-
     const auto switched = co_await switchIfHarmless();
-    if (switched)
+    m_nextAttemptMs = m_context.agent.clock.monotonicMs() + m_backoff.next().count();
+    if (switched || !needsEncryption())
         co_return {};
-    const auto why = store::putRequest(network::kUnencryptedKey, switched.error().text().toUtf8());
-    co_return co_await operations::commit(store, why);
+
+    const QByteArray cause = switched.error().text().toUtf8();
+    if (m_verdict.all().value({}) == cause)
+        co_return {};
+    // The condition keeps an admin's choice that has not arrived here yet.
+    const auto why =
+        store::ifUnchanged(store::putRequest(network::kUnencryptedKey, cause), m_verdict.indexOf());
+    co_return co_await operations::commit(m_context.agent.store, why);
 }
 
 Task<> PodNetwork::switchIfHarmless()
 {
-    store::StoreClient &store = m_context.agent.store;
-    const auto allowed = co_await store::quorumGet(store, network::kDefaultPrefix + "/allowed");
+    const bool hasTunnel = network::backendNameIn(m_config.all().value({})) == u"wireguard";
+    const auto allowed =
+        co_await store::quorumGet(m_context.agent.store, network::kDefaultPrefix + "/allowed");
     if (!isOkOrKeyNotFound(allowed))
         co_return fail(allowed.error());
-    if (allowed && !allowed->node.value.trimmed().isEmpty())
+    if (!hasTunnel && allowed && !allowed->node.value.trimmed().isEmpty())
         co_return fail(
             code::conflict, "Outside hosts have routes to the pods, which WireGuard would close");
 
-    // Replication moves into the tunnel, where a host's firewall may refuse it.
-    const kube::Kind volumeKind = kube::findResource("PersistentVolume")->kind;
-    for (const auto &[key, volume] : m_context.kubernetes.state().all(volumeKind)) {
-        if (kube::kinds::isReplicated(*volume))
-            co_return fail(
-                code::conflict, "With WireGuard, the nodes' firewalls must admit the ports of "
-                                "replicated volumes on flannel-wg");
-    }
-
-    // The switch checks every node's kernel and handshakes before it moves traffic, and then
-    // probes, and rolls back.
+    // The switch checks every node's kernel, firewall and handshakes before it moves traffic, and
+    // then probes, and rolls back.
     const QCborMap request =
-        api::toMap(api::NetworkBackend{.name = "wireguard", .needsKernel = true});
+        api::toMap(api::NetworkBackend{.name = "wireguard", .needsKernel = !hasTunnel});
     QD_CO_TRY(co_await node::callOwnAgent(
-        m_context.config, api::kNetworkSetBackend.name, request, kDeadlineMs));
+        m_context.config, api::kNetworkSetBackend.name, request, kSwitchDeadlineMs));
     co_return {};
 }
 
 QList<HealthProblem> PodNetwork::problems() const
 {
-    const QByteArray verdict = m_verdict.all().value({});
-    if (verdict.isEmpty() || verdict == network::kChosenByAdmin || !isExposed())
+    if (m_verdict.all().isEmpty() || !needsEncryption())
         return {};
-    return {health::problemOf(
-        "overlay.public", HealthProblem::Severity::Warning, {"overlay", "overlay"},
-        QString::fromUtf8(verdict))};
+    HealthProblem problem = health::problemOf(
+        "overlay.plain", HealthProblem::Severity::Warning, {"overlay", "overlay"},
+        QString::fromUtf8(m_verdict.all().value({})));
+    const QString backend = network::backendNameIn(m_config.all().value({}));
+    if (backend != u"vxlan" && backend != u"wireguard")
+        problem.remedy =
+            "Remove the cause. To stay unencrypted, run qdctl network backend " + backend;
+    return {problem};
 }
 
 } // namespace qd::upgrade

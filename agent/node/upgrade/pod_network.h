@@ -2,32 +2,36 @@
 #pragma once
 
 #include "agent/operations/core/context.h"
+#include "agent/operations/core/controller.h"
 
 namespace qd::upgrade {
 
-/// Encrypts a pod network that crosses a public network on vxlan. It makes one attempt, and only if
-/// that can hurt nothing. Otherwise health reports why not, until an admin chooses a back end.
+/// Encrypts the traffic between the nodes, if that can hurt nothing. Otherwise health reports why
+/// not, until the cause is gone or an admin chooses plain text.
 class PodNetwork {
 public:
-    /// A switch of the back end waits for every node.
-    static constexpr int kDeadlineMs = 180'000;
-
     explicit PodNetwork(const operations::Context &context);
 
     const operations::RecordMirror &config() const { return m_config; }
     const operations::RecordMirror &verdict() const { return m_verdict; }
+    const operations::RecordMirror &ingress() const { return m_ingress; }
 
-    bool awaitsSwitch() const;
-    Task<> trySwitch();
+    void decide(operations::Step &step);
     QList<HealthProblem> problems() const;
 
 private:
-    bool isExposed() const;
+    bool needsEncryption() const;
+    Task<> trySwitch();
     Task<> switchIfHarmless();
 
     operations::Context m_context;
     operations::Records<QByteArray> m_config;
     operations::Records<QByteArray> m_verdict; ///< see network::kUnencryptedKey
+    operations::Records<QByteArray> m_ingress;
+    /// A node that has just joined is soon ready. Other causes last.
+    Backoff m_backoff{std::chrono::seconds(5), std::chrono::hours(6)};
+    qint64 m_nextAttemptMs = 0;
+    qsizetype m_nodeCount = 0;
 };
 
 } // namespace qd::upgrade

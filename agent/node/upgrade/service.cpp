@@ -26,7 +26,7 @@
 //
 //     every node upgraded, -+-> each object, then the record on kube-system
 //     and no finding        +-> encryption at rest, if it is off
-//                           +-> WireGuard, if pod traffic crosses a public network
+//                           +-> WireGuard, if the nodes' traffic is plain text
 namespace qd::upgrade {
 namespace {
 
@@ -110,7 +110,7 @@ Service::Service(const operations::Context &context)
           context.runtime, {.name = "upgrade",
                             .records =
                                 {&m_accepted, &m_encryption, &m_automations, &m_network.config(),
-                                 &m_network.verdict()},
+                                 &m_network.verdict(), &m_network.ingress()},
                             .isRelevant = std::bind_front(&Service::isRelevant, this),
                             .delayMs = kCheckDelayMs,
                             .termEnded = [this] { m_findings.clear(); },
@@ -140,8 +140,7 @@ void Service::decide(operations::Step &step)
         step.act("objects", migrateObjects());
     if (m_encryption.all().isEmpty() && !m_isEncrypted)
         step.act("encryption", enableEncryption());
-    if (m_network.awaitsSwitch())
-        step.act("pod network", m_network.trySwitch(), PodNetwork::kDeadlineMs);
+    m_network.decide(step);
 }
 
 /// Updates the findings. Returns false while a script has yet to be read.

@@ -107,11 +107,14 @@ QString NodeReplicas::address() const
     const auto overlay = network::parseNetworkConfig(stored ? stored->node.value : QByteArray());
     if (!overlay || overlay->backend != network::Backend::WireGuard)
         return m_context.kubernetes.nodeIp;
-    return QNetworkInterface::interfaceFromName(network::kWireGuardDevice)
-        .addressEntries()
-        .value(0)
-        .ip()
-        .toString();
+    const auto tunnel = QNetworkInterface::interfaceFromName(network::kWireGuardDevice);
+    const std::optional<bool> leasesNodeIp = m_context.kubernetes.networkStatus->leasesNodeIp;
+    if (!tunnel.isValid() || !leasesNodeIp)
+        return {};
+    // The hosts' firewalls know the node's address, so it is used wherever the tunnel carries it.
+    if (overlay->tunnelsNodes() && *leasesNodeIp)
+        return m_context.kubernetes.nodeIp;
+    return tunnel.addressEntries().value(0).ip().toString();
 }
 
 /// It starts after a linearizable read, so the stored reports are this node's latest.

@@ -227,9 +227,10 @@ private:
                 "Cannot reach the probe pod " + echo.target.address + " on " + peer + " over " +
                     transportOf(*failed) + ": " + failed->outcome.error,
                 firewallFix(
-                    m_group[echo.peer], "Allow the overlay between the nodes (UDP 8472 by "
-                                        "default), and forwarding from and to the pod range. qdctl "
-                                        "network test checks the overlay without forwarding."));
+                    m_group[echo.peer],
+                    "Allow the overlay between the nodes (UDP 8285, or 8472 with "
+                    "vxlan), and forwarding from and to the pod range. qdctl "
+                    "network test checks the overlay without forwarding."));
         } else {
             add(Check::PodNetwork, Status::Passed);
         }

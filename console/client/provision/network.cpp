@@ -292,8 +292,7 @@ QStringList networksToAvoid(const Plan &plan, const Machine &founder)
 
 bool willEncryptPods(const Plan &plan, const Machine &founder)
 {
-    return plan.request.action == Action::Create && founder.facts->hasWireGuard &&
-           isPublicIpv4(plan.network.hubAddress);
+    return plan.request.action == Action::Create && founder.facts->hasWireGuard;
 }
 
 bool hasPublicIpv4(const Machine &machine)

@@ -49,7 +49,7 @@ QStringList networkWarnings(const Plan &plan, const Machine &machine);
 Result<void> requireFreeRanges(const Plan &plan, const Facts &facts);
 /// The networks of the other machines, which the founder must not choose as its ranges.
 QStringList networksToAvoid(const Plan &plan, const Machine &founder);
-/// Whether `quarterdeckd init` will give the pod network WireGuard, without a mesh.
+/// Whether `quarterdeckd init` may give the pod network WireGuard, without a mesh.
 bool willEncryptPods(const Plan &plan, const Machine &founder);
 
 /// Whether the Internet reaches the machine at an IPv4 address of its own, also through 1:1 NAT.

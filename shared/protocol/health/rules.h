@@ -114,8 +114,8 @@ inline constexpr Rule kRules[] = {
     {"encryption.pending", "encryption",
      QT_TRANSLATE_NOOP("Health", "Some secrets are not encrypted with the current key"),
      QT_TRANSLATE_NOOP("Health", "For the details, run qdctl encryption status")},
-    {"overlay.public", "overlayNode",
-     QT_TRANSLATE_NOOP("Health", "Pod traffic crosses a public network unencrypted"),
+    {"overlay.plain", "overlayNode",
+     QT_TRANSLATE_NOOP("Health", "Traffic between the nodes is not encrypted"),
      QT_TRANSLATE_NOOP("Health", "Remove the cause, and run qdctl network backend wireguard. To "
                                  "stay unencrypted, run qdctl network backend vxlan")},
     {"overlay.unencrypted", "overlayNode",

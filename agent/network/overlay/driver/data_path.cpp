@@ -2,6 +2,9 @@
 #include "agent/network/overlay/driver/data_path.h"
 
 #include "agent/network/overlay/engine/json_object.h"
+#include "agent/network/overlay/engine/node_traffic.h"
+#include "shared/os/files.h"
+#include "shared/os/text_file.h"
 #include "shared/protocol/api/methods/mesh.h"
 
 #include <net/if.h>
@@ -148,6 +151,17 @@ Result<void> syncRoutes(Netlink &netlink, const QList<Route> &planned, DataPathS
     return {};
 }
 
+/// The main table keeps its routes to the peers, which a strict reverse path filter would insist
+/// on.
+Result<void> routeNodeTraffic(Netlink &netlink, int device)
+{
+    const QString filter = "/proc/sys/net/ipv4/conf/" + kWireGuardDevice + "/rp_filter";
+    if (readOrEmpty(filter, 1) != "2" && !writeKernelFile(filter, "2"))
+        return errnoFailure("Cannot write " + filter);
+    const auto added = netlink.addMarkedRoute({{0, 0}, 0, device}, kNodeTrafficMark);
+    return added ? added : fail(added.error().during("Cannot route the nodes' traffic"));
+}
+
 Result<Address> uplinkAddress(Netlink &netlink, const QString &interface, const QString &nodeIp)
 {
     QD_TRY_ASSIGN(addresses, netlink.addresses());
@@ -218,6 +232,8 @@ Result<void> DataPath::removeDevicesExcept(Netlink &netlink, const QStringList &
             continue;
         if (const auto removed = netlink.remove(link); !removed)
             return fail(removed.error().during("Cannot remove " + link.name));
+        if (link.name == kWireGuardDevice)
+            QD_TRY(netlink.removeMarkRule(kNodeTrafficMark));
     }
     return {};
 }
@@ -273,8 +289,10 @@ DataPath::prepare(Netlink &netlink, const Plan &plan, Backend backend, DataPathS
     if (m_tunnel)
         m_tunnel->setRoutes(assignment.subnet, assignment.peers);
     QD_TRY(syncAddress(netlink, device->index, overlayAddress(assignment, *device)));
-    if (backend == Backend::WireGuard)
+    if (backend == Backend::WireGuard) {
         QD_TRY(m_wireGuard.configure(device->index, assignment, state.peerErrors));
+        QD_TRY(routeNodeTraffic(netlink, device->index));
+    }
     for (const auto table : {Neighbour::Table::Arp, Neighbour::Table::Forwarding}) {
         if (backend == Backend::Vxlan)
             QD_TRY(syncNeighbours(netlink, table, device->index, assignment.peers, state));

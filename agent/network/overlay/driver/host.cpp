@@ -114,10 +114,11 @@ Task<QByteArray> Host::wireGuardPublicKey()
     return inWorker(m_worker, &WireGuard::publicKey, &m_dataPath.wireGuard());
 }
 
-Task<> Host::checkWireGuardTools(bool needsKernel)
+Task<> Host::checkWireGuard(bool needsKernel, QString uplink)
 {
-    return onWorker<void>([this, needsKernel](Netlink &netlink) {
-        return m_dataPath.wireGuard().checkTools(netlink, needsKernel);
+    return onWorker<void>([this, needsKernel, uplink](Netlink &netlink) -> Result<void> {
+        QD_TRY(m_dataPath.wireGuard().checkTools(netlink, needsKernel));
+        return checkFirewallAdmitsTunnel(uplink);
     });
 }
 

@@ -34,7 +34,7 @@ public:
     Task<> checkNoFlanneld();
     Task<Uplink> findUplink(FlannelOptions options, QString nodeIp);
     Task<QByteArray> wireGuardPublicKey();
-    Task<> checkWireGuardTools(bool needsKernel);
+    Task<> checkWireGuard(bool needsKernel, QString uplink);
     Task<> checkHandshakes(Assignment assignment);
     /// Everything but the firewall rules.
     Task<HostReport> apply(Plan plan, QString subnetFile);

@@ -39,7 +39,7 @@ Result<std::unique_ptr<KernelMonitor>> KernelMonitor::open(std::function<void()>
 {
     std::unique_ptr<KernelMonitor> monitor(new KernelMonitor);
     const quint32 groups = RTMGRP_LINK | RTMGRP_NEIGH | RTMGRP_IPV4_IFADDR | RTMGRP_IPV4_ROUTE |
-                           1U << (RTNLGRP_IPV4_NETCONF - 1);
+                           RTMGRP_IPV4_RULE | 1U << (RTNLGRP_IPV4_NETCONF - 1);
     auto network = subscribe(
         NETLINK_ROUTE, groups, std::bind_front(&KernelMonitor::affectsNetwork, monitor.get()),
         std::move(changed));

@@ -103,7 +103,7 @@ QByteArray vxlanConfig(const Subnet &network)
 
 QByteArray encryptedConfig(const Subnet &network)
 {
-    return vxlanConfig(network).replace("vxlan", "wireguard");
+    return vxlanConfig(network).replace(R"("vxlan")", R"("wireguard","NodeTraffic":true)");
 }
 
 bool isPublic(Ipv4 address)

@@ -13,6 +13,10 @@ constexpr char kBeforeDnat[] = "filter hook prerouting priority -140";
 constexpr char kForwardHook[] = "filter hook forward priority -10";
 constexpr char kInputHook[] = "filter hook input priority -10";
 constexpr char kBeforeMasquerade[] = "nat hook postrouting priority 85";
+constexpr char kBeforeTracking[] = "filter hook prerouting priority -310";
+constexpr char kAfterDnat[] = "filter hook prerouting priority -90";
+constexpr char kAfterOwnDnat[] = "route hook output priority -90";
+constexpr char kAfterSnat[] = "filter hook postrouting priority 300";
 
 /// The tunnels, and what container runtimes create.
 constexpr const char *kInnerInterfaces[] = {"qd0",   "flannel*", "docker0", "lo",
@@ -164,10 +168,12 @@ QByteArray guardServicesScript(const Subnet &services)
     return replaceChain("services", {rule}, kBeforeDnat);
 }
 
-QByteArray guardOverlayScript(const std::optional<Assignment> &assignment, int uplink)
+QByteArray guardOverlayScript(
+    const std::optional<Assignment> &assignment, int uplink, const NodeTraffic &traffic)
 {
     QList<Subnet> members, routed;
     QStringList overlay, pods, docker, tunnel, clients;
+    NodeTrafficRules nodes;
     if (assignment) {
         const NetworkConfig &config = assignment->config;
         for (const Peer &peer : assignment->peers) {
@@ -182,7 +188,8 @@ QByteArray guardOverlayScript(const std::optional<Assignment> &assignment, int u
                        " meta iifkind \"bridge\" fib saddr . iif oif exists accept";
         pods << "ip daddr " + config.network.text() + " fib daddr type unicast jump sources"
              << "ip daddr " + assignment->subnet.text() + " jump sources";
-        clients = translateServiceClients(*assignment);
+        nodes = nodeTrafficRules(config, traffic);
+        clients = nodes.sourceNat + translateServiceClients(*assignment);
         docker << guardBridge("docker0");
         // Other sites of a mesh must not use this node as a gateway to its LAN.
         docker << R"(iifname "qd-mesh" oifname != "qd-mesh" ip daddr != )" + config.network.text() +
@@ -196,7 +203,12 @@ QByteArray guardOverlayScript(const std::optional<Assignment> &assignment, int u
     return replaceChain("members", acceptSources(members)) + replaceChain("overlay", overlay) +
            replaceChain("pods", pods, kBeforeDnat) + replaceChain("docker", docker, kForwardHook) +
            replaceChain("tunnel-port", tunnel, kInputHook) +
-           replaceChain("clients", clients, kBeforeMasquerade);
+           replaceChain("clients", clients, kBeforeMasquerade) +
+           replaceChain(kMarkingChain, nodes.marking) +
+           replaceChain("nodes-raw", nodes.beforeTracking, kBeforeTracking) +
+           replaceChain("nodes-in", nodes.arriving, kAfterDnat) +
+           replaceChain("nodes-own", {QString("goto ") + kMarkingChain}, kAfterOwnDnat) +
+           replaceChain("nodes-out", nodes.leaving, kAfterSnat);
 }
 
 QByteArray guardFallbackChanges(const QByteArray &saved, const std::optional<GuardInputs> &inputs)

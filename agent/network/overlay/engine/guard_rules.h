@@ -2,9 +2,11 @@
 #pragma once
 
 #include "agent/network/overlay/engine/lease.h"
+#include "agent/network/overlay/engine/node_traffic.h"
 
 /// The nftables table that keeps other machines from the addresses of pods and Services. It also
-/// sets the source address with which the clients of Services enter a tunnel.
+/// sets the source address with which the clients of Services enter a tunnel, and has the rules
+/// of node_traffic.h.
 namespace qd::network {
 
 inline constexpr char kGuardTable[] = "quarterdeck-guard";
@@ -17,7 +19,8 @@ Result<QList<Subnet>> parseAllowedRanges(const QByteArray &text);
 QByteArray guardBaseScript(const QList<Subnet> &allowed);
 QByteArray guardServicesScript(const Subnet &services);
 /// `uplink` is an interface index. Without an assignment, it empties the overlay's chains.
-QByteArray guardOverlayScript(const std::optional<Assignment> &assignment, int uplink);
+QByteArray guardOverlayScript(
+    const std::optional<Assignment> &assignment, int uplink, const NodeTraffic &traffic);
 
 struct GuardInputs {
     QList<Subnet> allowed;

@@ -147,6 +147,10 @@ Result<void> takeBackend(QJsonObject &object, NetworkConfig &config)
         QD_TRY_ASSIGN(listenPort, takeInteger(settings, "ListenPort", 8285, 1, 65535));
         config.listenPort = quint16(*listenPort);
         config.isSwitching = takeMember(settings, "Switching").toBool();
+        if (const QJsonValue nodes = takeMember(settings, "NodeTraffic"); nodes.isBool())
+            config.nodeTraffic = nodes.toBool();
+        else if (!nodes.isUndefined())
+            return invalid("NodeTraffic must be true or false");
         if (config.isSwitching && config.listenPort == config.port)
             return invalid("ListenPort must differ from Port during a switch");
         if (takeMember(settings, "GBP").toBool()) // it changes the packet format

@@ -32,7 +32,11 @@ struct NetworkConfig {
     QStringList warnings;     ///< about settings that have no effect
     quint16 listenPort = 0;   ///< wireguard
     bool isSwitching = false; ///< both vxlan and wireguard receive; `backend` sends
+    /// Whether wireguard also carries the traffic between the nodes' own addresses. Releases up to
+    /// 0.5 cannot receive that, so it is unset until a switch has checked every node.
+    std::optional<bool> nodeTraffic = {};
 
+    bool tunnelsNodes() const { return backend == Backend::WireGuard && nodeTraffic == true; }
     bool receives(Backend each) const
     {
         return each == backend || (isSwitching && isSwitchable(each));

@@ -21,6 +21,18 @@ QByteArray withBackend(QJsonObject config, Backend backend, bool isSwitching)
     return compactJson(config);
 }
 
+/// An admin's `false` outlasts every switch.
+QJsonObject withNodeTraffic(QJsonObject config, Backend target)
+{
+    QJsonObject settings = takeMember(config, "Backend").toObject();
+    if (takeMember(settings, "NodeTraffic") == QJsonValue(false))
+        settings.insert(u"NodeTraffic", false);
+    else if (target == Backend::WireGuard)
+        settings.insert(u"NodeTraffic", true);
+    config.insert(u"Backend", settings);
+    return config;
+}
+
 } // namespace
 
 QByteArray wireGuardConfig(
@@ -38,10 +50,10 @@ QByteArray wireGuardConfig(
         }
         keys.insert(holder.publicKey);
         // The keepalive also starts a handshake at once, which replaces a peer's stale session.
+        const QByteArray address = formatIpv4(holder.publicIp).toLatin1();
         text += "[Peer]\nPublicKey=" + holder.publicKey +
-                "\nAllowedIPs=" + subnet.text().toLatin1() +
-                "\nEndpoint=" + formatIpv4(holder.publicIp).toLatin1() + ':' + port +
-                "\nPersistentKeepalive=25\n";
+                "\nAllowedIPs=" + subnet.text().toLatin1() + ',' + address +
+                "/32\nEndpoint=" + address + ':' + port + "\nPersistentKeepalive=25\n";
     }
     return text;
 }
@@ -55,12 +67,15 @@ Result<QByteArrayList> switchSteps(const QByteArray &stored, Backend target)
                                    " gives containers another MTU. Set Backend.Type in the network "
                                    "configuration, and then restart them");
     }
-    if (config->backend == target && !config->isSwitching)
-        return QByteArrayList{stored};
-    QD_TRY_ASSIGN(object, parseJsonObject(stored));
-    QByteArrayList steps{withBackend(*object, target, true), withBackend(*object, target, false)};
+    QD_TRY_ASSIGN(parsed, parseJsonObject(stored));
+    const QJsonObject object = withNodeTraffic(*parsed, target);
+    if (config->backend == target && !config->isSwitching) {
+        const bool isComplete = target == Backend::Vxlan || config->nodeTraffic.has_value();
+        return QByteArrayList{isComplete ? stored : withBackend(object, target, false)};
+    }
+    QByteArrayList steps{withBackend(object, target, true), withBackend(object, target, false)};
     if (config->backend != target)
-        steps.prepend(withBackend(*object, config->backend, true));
+        steps.prepend(withBackend(object, config->backend, true));
     QD_TRY(parseNetworkConfig(steps.first()));
     return steps;
 }

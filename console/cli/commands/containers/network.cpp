@@ -225,11 +225,12 @@ QList<Applet> networkApplets()
 
     Applet backend;
     backend.words = QStringList{"network", "backend"};
-    backend.summary = "Encrypt the pod network with WireGuard, or switch it back to vxlan.";
+    backend.summary = "Encrypt the traffic between nodes with WireGuard, or choose plain text.";
     backend.details =
         "Pods keep running. WireGuard needs the package wireguard-tools on every node,\n"
         "and UDP port 8285 between the nodes. A switch that fails is rolled back.";
-    backend.arguments = {{"BACKEND", "wireguard or vxlan"}};
+    backend.arguments = {
+        {"BACKEND", "wireguard or vxlan; or the present one, to stay unencrypted"}};
     backend.options = {{"force", {}, "switch at once, without checking or waiting for any node"}};
     backend.examples = QStringList{"qdctl network backend wireguard"};
     backend.run = switchBackend;

@@ -35,7 +35,7 @@ struct NetworkEnable {
 };
 
 struct NetworkBackend {
-    QString name;             ///< "wireguard" or "vxlan"
+    QString name;             ///< "wireguard" or "vxlan"; or the present one, to stay unencrypted
     bool force = false;       ///< switch at once, without checking or waiting for any node
     bool needsKernel = false; ///< refuse if a node would use the slower wireguard-go
     QD_FIELDS(name, force, needsKernel)
@@ -51,9 +51,14 @@ struct NetworkSwitchCheck {
     QD_FIELDS(config, tools, handshakes, probes, kernel)
 };
 
+struct NetworkSwitchSupport {
+    bool nodeTraffic = false; ///< it accepts the nodes' own traffic through WireGuard
+    QD_FIELDS(nodeTraffic)
+};
+
 inline constexpr Method<NetworkBackend, NetworkStatus> kNetworkSetBackend{
     "network.setBackend", Access::Admin, "Switch the running pod network to another back end."};
-inline constexpr Method<NetworkSwitchCheck, void> kNodeNetworkCheck{
+inline constexpr Method<NetworkSwitchCheck, NetworkSwitchSupport> kNodeNetworkCheck{
     "nodenetwork.check", Access::Node, "Confirm one step of a switch of the back end.",
     Effect::Read};
 inline constexpr Method<NetworkEnable, NetworkStatus> kNetworkEnable{

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/network/overlay/engine/cluster_ranges.h"
+#include "agent/network/overlay/engine/node_traffic.h"
 #include "agent/network/overlay/engine/wireguard_config.h"
 #include "agent/operations/addresses/engine/allocation.h"
 #include "agent/operations/addresses/engine/lease.h"
@@ -484,6 +486,40 @@ private Q_SLOTS:
         }
         QCOMPARE(current, original);
         QVERIFY(!switchSteps(R"({"Network":"10.244.0.0/16"})", Backend::WireGuard));
+    }
+
+    void aSwitchAddsTheNodesTrafficUnlessItIsOff()
+    {
+        using namespace network;
+        const auto switched = [](const QByteArray &backend) {
+            const QByteArray config = R"({"Network":"10.244.0.0/16","Backend":{)" + backend + "}}";
+            return parseNetworkConfig(switchSteps(config, Backend::WireGuard)->last()).value();
+        };
+        QVERIFY(switched(R"("Type":"vxlan")").tunnelsNodes());
+        QVERIFY(switched(R"("Type":"wireguard")").tunnelsNodes());
+        QVERIFY(!switched(R"("Type":"vxlan","NodeTraffic":false)").tunnelsNodes());
+        QVERIFY(parseNetworkConfig(encryptedConfig({0x0af40000, 16}))->tunnelsNodes());
+    }
+
+    void aFirewallThatNamesOnlyTheUplinkIsFound()
+    {
+        const auto isFound = [](const QString &rules) {
+            return network::admitsOnlyOnUplink(rules, "eth1");
+        };
+        const auto chain = [](const QString &table, const QString &name, const QString &rule) {
+            return "table inet " + table + " {\n\tchain " + name + " {\n\t\t" + rule + "\n\t}\n}\n";
+        };
+        const QString ufw = "-A ufw-user-input -i eth1 -j ACCEPT\n";
+        QVERIFY(isFound(ufw));
+        QVERIFY(isFound(ufw + chain("quarterdeck-guard", "in", R"(iifname "flannel-wg" accept)")));
+        QVERIFY(isFound(chain("filter", "input", R"(iifname { "lo", "eth1" } accept)")));
+        QVERIFY(isFound(chain("firewalld", "ZONES", R"(iifname "eth1" goto filter_IN_trusted)")));
+
+        QVERIFY(!isFound(ufw + "-A ufw-user-input -i flannel-wg -j ACCEPT\n"));
+        QVERIFY(!isFound("-A INPUT -i eth10 -j ACCEPT\n-A INPUT ! -i eth1 -j ACCEPT\n"));
+        QVERIFY(!isFound("-A FORWARD -i eth1 -j ACCEPT\n-A INPUT -s 10.0.0.0/24 -j ACCEPT\n"));
+        QVERIFY(!isFound(chain("filter", "forward", R"(iifname "eth1" accept)")));
+        QVERIFY(!isFound(chain("firewalld", "ZONES", R"(iifname "eth1" goto filter_IN_public)")));
     }
 
     void onlyKeysReachWireGuard()
