@@ -358,10 +358,6 @@ QStringList portWarnings(const QJsonObject &object)
         if (stringAt(object, "spec.type") == u"LoadBalancer" && (port == 80 || port == 443))
             warnings += nameOf(object) + " takes port " + QString::number(port) +
                         " from every domain that is served at the nodes' addresses";
-        if (stringAt(object, "spec.type") == u"LoadBalancer" && QList{25, 465, 587}.contains(port))
-            warnings += nameOf(object) + ": on port " + QString::number(port) +
-                        ", clients that use IPv6 or another node appear with a private "
-                        "address. Do not let the mail server relay for such addresses";
     }
     return warnings;
 }

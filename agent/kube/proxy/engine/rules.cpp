@@ -239,6 +239,7 @@ QByteArray baseRules(const network::Subnet &services)
     // A reply must return through this node's NAT, so these are masqueraded: clients that are not
     // local containers, a pod that reaches itself, and packets that are routed back to their own
     // bridge. With br_netfilter the latter are bridged instead, and have no input interface here.
+    // A visitor keeps its address if the pod is here, and is otherwise marked; see visitors.h.
     // The priorities put the chains before those of iptables.
     return QStringLiteral(R"(table ip %1 {
     map frontends { type ipv4_addr . inet_proto . inet_service : verdict; }
@@ -259,6 +260,7 @@ QByteArray baseRules(const network::Subnet &services)
     chain output { type nat hook output priority -110; jump services; }
     chain postrouting {
         type nat hook postrouting priority 90;
+        meta mark & 0x4000 != 0 meta iif != 0 iifname != @bridges oifname @bridges meta mark set meta mark ^ 0x4000 accept
         meta mark & 0x4000 != 0 meta mark set meta mark ^ 0x4000 masquerade fully-random
         ct status dnat jump translated
     }
@@ -272,9 +274,17 @@ QByteArray baseRules(const network::Subnet &services)
         fib saddr type local masquerade fully-random
         meta iif != 0 masquerade fully-random
     }
+    chain visitors {
+        type filter hook postrouting priority 110;
+        meta iif 0 accept
+        iifname @bridges accept
+        ct direction original ct status dnat ct status snat ct original ip daddr != @cluster-ips ip dscp set %4
+    }
 }
 )")
-        .arg(QLatin1String(kTableName), dnsAddress(services), QString::number(kDnsListenPort))
+        .arg(
+            QLatin1String(kTableName), dnsAddress(services), QString::number(kDnsListenPort),
+            QString::number(kVisitorDscp))
         .toLatin1();
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/kube/proxy/engine/service.h"
+#include "agent/network/overlay/engine/visitors.h"
 
 /// The nftables objects of a Service. All their text is made of constants and numbers.
 namespace qd::kube::proxy {
@@ -11,10 +12,7 @@ inline constexpr char kTableName[] = "quarterdeck";
 /// Below 1024, so that no unprivileged program can take the port and receive the queries.
 inline constexpr quint16 kDnsListenPort = 753;
 static_assert(kDnsListenPort < 1024);
-/// Marks packets that a node sends for an IPv6 visitor, so that network policy does not take them
-/// for the node's own. Unlike a packet mark, it reaches other nodes. It is for local use (RFC
-/// 2474).
-inline constexpr int kVisitorDscp = 15;
+using network::kVisitorDscp;
 
 struct Item {
     enum class Type { Set, Chain, Element };

@@ -3,6 +3,7 @@
 
 #include "agent/network/overlay/engine/json_object.h"
 #include "agent/network/overlay/engine/node_traffic.h"
+#include "agent/network/overlay/engine/visitors.h"
 #include "shared/os/files.h"
 #include "shared/os/text_file.h"
 #include "shared/protocol/api/methods/mesh.h"
@@ -319,7 +320,12 @@ Result<DataPathState> DataPath::apply(Netlink &netlink, Plan plan)
     QD_TRY_ASSIGN(device, prepare(netlink, plan, config.backend, state));
     state.device = *device;
     // Routes come last, so that no packet finds an incomplete path.
-    QD_TRY(syncRoutes(netlink, plannedRoutes(plan, *device), state));
+    QList<Route> routes = plannedRoutes(plan, *device);
+    QD_TRY_ASSIGN(present, netlink.routes());
+    if (std::ranges::count(*present, Subnet{0, 0}, &Route::destination) ==
+        0) // for the node's replies
+        routes.append({{kVisitorStandIn, 32}, 0, plan.uplink.index});
+    QD_TRY(syncRoutes(netlink, routes, state));
     if (plan.isOnMesh())
         QD_TRY(removeDevicesExcept(netlink, devices));
     if (config.isSwitching) {

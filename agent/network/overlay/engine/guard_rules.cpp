@@ -3,6 +3,7 @@
 
 #include "agent/network/firewall/chain.h"
 #include "agent/network/overlay/engine/json_object.h"
+#include "agent/network/overlay/engine/visitors.h"
 #include "shared/base/invalid.h"
 
 namespace qd::network {
@@ -13,6 +14,8 @@ constexpr char kBeforeDnat[] = "filter hook prerouting priority -140";
 constexpr char kForwardHook[] = "filter hook forward priority -10";
 constexpr char kInputHook[] = "filter hook input priority -10";
 constexpr char kBeforeMasquerade[] = "nat hook postrouting priority 85";
+constexpr char kFirstSnat[] = "nat hook postrouting priority 84";
+constexpr char kInputSnat[] = "nat hook input priority 84";
 constexpr char kBeforeTracking[] = "filter hook prerouting priority -310";
 constexpr char kAfterDnat[] = "filter hook prerouting priority -90";
 constexpr char kAfterOwnDnat[] = "route hook output priority -90";
@@ -36,7 +39,7 @@ QByteArray replaceChain(const char *name, const QStringList &rules, const char *
 }
 
 /// nft rejects an empty set, and some versions one with nested ranges.
-QStringList acceptSources(QList<Subnet> ranges)
+QStringList ruleForSources(QList<Subnet> ranges, const QString &statement = "accept")
 {
     std::ranges::sort(ranges);
     QStringList elements;
@@ -49,7 +52,7 @@ QStringList acceptSources(QList<Subnet> ranges)
     }
     if (elements.isEmpty())
         return {};
-    return {"ip saddr { " + elements.join(u',') + " } accept"};
+    return {"ip saddr { " + elements.join(u',') + " } " + statement};
 }
 
 QString guardBridge(const char *name)
@@ -86,6 +89,26 @@ QStringList translateServiceClients(const Assignment &assignment)
         R"(oifname != "flannel*" accept)",
         "meta mark & 0x4000 != 0 meta mark set meta mark ^ 0x4000" + snat,
         "ct status dnat fib saddr type local" + snat};
+}
+
+QString useStandIn()
+{
+    return "snat to " + formatIpv4(kVisitorStandIn);
+}
+
+/// Only the cluster's addresses are replaced, or any client could hide its own by the DSCP. The
+/// mesh marks the connections that have a visitor's own address.
+QByteArray visitorChains()
+{
+    const QString check = QString("ip dscp %1 goto stand-in").arg(kVisitorDscp);
+    const QStringList standIn{
+        "fib saddr type local " + useStandIn(), R"(iifname "qd-mesh" ct mark 0 )" + useStandIn(),
+        "goto entry-nodes"};
+    return "add chain ip " + QByteArray(kGuardTable) + " entry-nodes\n" +
+           replaceChain("stand-in", standIn) +
+           replaceChain(
+               "visitors", {R"(oifname { "qd0", "docker0", "lo" } )" + check}, kFirstSnat) +
+           replaceChain("own-visitors", {check}, kInputSnat);
 }
 
 /// As iptables-save prints it.
@@ -157,8 +180,8 @@ QByteArray guardBaseScript(const QList<Subnet> &allowed)
     sources << "counter drop";
     const QByteArray table = QByteArray("ip ") + kGuardTable;
     return "add table " + table + "\nadd chain " + table + " overlay\n" +
-           replaceChain("allowed", acceptSources(allowed)) + replaceChain("sources", sources) +
-           replaceChain("native", {guardBridge("qd0")}, kForwardHook);
+           replaceChain("allowed", ruleForSources(allowed)) + replaceChain("sources", sources) +
+           replaceChain("native", {guardBridge("qd0")}, kForwardHook) + visitorChains();
 }
 
 QByteArray guardServicesScript(const Subnet &services)
@@ -172,7 +195,7 @@ QByteArray guardOverlayScript(
     const std::optional<Assignment> &assignment, int uplink, const NodeTraffic &traffic)
 {
     QList<Subnet> members, routed;
-    QStringList overlay, pods, docker, tunnel, clients;
+    QStringList overlay, pods, docker, tunnel, clients, entries;
     NodeTrafficRules nodes;
     if (assignment) {
         const NetworkConfig &config = assignment->config;
@@ -182,7 +205,7 @@ QByteArray guardOverlayScript(
                 routed << peer.subnet.masked();
         }
         // Any runtime may use a part of the node's subnet on a bridge of its own.
-        overlay << "jump members" << acceptSources(routed)
+        overlay << "jump members" << ruleForSources(routed)
                 << QStringLiteral("iif %1 counter drop").arg(uplink)
                 << "ip saddr " + assignment->subnet.text() +
                        " meta iifkind \"bridge\" fib saddr . iif oif exists accept";
@@ -190,6 +213,7 @@ QByteArray guardOverlayScript(
              << "ip daddr " + assignment->subnet.text() + " jump sources";
         nodes = nodeTrafficRules(config, traffic);
         clients = nodes.sourceNat + translateServiceClients(*assignment);
+        entries = ruleForSources(members + QList{config.network}, useStandIn());
         docker << guardBridge("docker0");
         // Other sites of a mesh must not use this node as a gateway to its LAN.
         docker << R"(iifname "qd-mesh" oifname != "qd-mesh" ip daddr != )" + config.network.text() +
@@ -200,11 +224,11 @@ QByteArray guardOverlayScript(
             docker << dropForgedTunnelPackets(*assignment);
         }
     }
-    return replaceChain("members", acceptSources(members)) + replaceChain("overlay", overlay) +
+    return replaceChain("members", ruleForSources(members)) + replaceChain("overlay", overlay) +
            replaceChain("pods", pods, kBeforeDnat) + replaceChain("docker", docker, kForwardHook) +
            replaceChain("tunnel-port", tunnel, kInputHook) +
            replaceChain("clients", clients, kBeforeMasquerade) +
-           replaceChain(kMarkingChain, nodes.marking) +
+           replaceChain("entry-nodes", entries) + replaceChain(kMarkingChain, nodes.marking) +
            replaceChain("nodes-raw", nodes.beforeTracking, kBeforeTracking) +
            replaceChain("nodes-in", nodes.arriving, kAfterDnat) +
            replaceChain("nodes-own", {QString("goto ") + kMarkingChain}, kAfterOwnDnat) +

@@ -6,7 +6,7 @@
 
 /// The nftables table that keeps other machines from the addresses of pods and Services. It also
 /// sets the source address with which the clients of Services enter a tunnel, and has the rules
-/// of node_traffic.h.
+/// of node_traffic.h and visitors.h.
 namespace qd::network {
 
 inline constexpr char kGuardTable[] = "quarterdeck-guard";
