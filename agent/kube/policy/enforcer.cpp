@@ -299,7 +299,7 @@ void Enforcer::publish(const Model &model, const Result<void> &routed)
             row.addresses.append(network::formatIpv4(address));
         row.id = m_nodeName + u'/' + row.name + u'/' + row.addresses.value(0);
         row.ingress = endpoint.ingress.sources;
-        row.egress = endpoint.egress.sources;
+        row.egress = endpoint.egress.sources + endpoint.confinement.sources;
         QStringList messages = endpoint.problems;
         for (const QString &problem : endpoint.problems)
             problems.append(endpoint.name + ": " + problem);

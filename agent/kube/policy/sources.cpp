@@ -5,6 +5,25 @@
 #include "shared/async/retry.h"
 
 namespace qd::policy {
+namespace {
+
+/// Those of the ingress and of the Kubernetes API, which check their clients themselves.
+RangeSet openNodePorts(const kube::State &state)
+{
+    QList<RangeSet::Range> ports{{80, 80}, {443, 443}};
+    for (const auto &[key, slice] : state.all(kube::Kind::EndpointSlice)) {
+        if (key.ns != u"default" ||
+            slice->labels.value("kubernetes.io/service-name") != u"kubernetes")
+            continue;
+        for (const QJsonObject &port : kube::objectsAt(slice->json, "ports")) {
+            const auto number = quint16(kube::integerAt(port, "port"));
+            ports.append({number, number});
+        }
+    }
+    return RangeSet(ports);
+}
+
+} // namespace
 
 Sources::Sources(store::StoreClient &store, kube::Cache &cache, const kube::NodeView &view)
     : m_store(store)
@@ -66,6 +85,9 @@ void Sources::noteChange(const kube::Change &change)
             retain(old, {});
         if (!isolates())
             return;
+    } else if (key.kind == kube::Kind::EndpointSlice) {
+        if (key.ns != u"default" || !key.name.startsWith(u"kubernetes") || !isolates())
+            return;
     } else if (key.kind != kube::Kind::Namespace) {
         return;
     }
@@ -116,8 +138,15 @@ void Sources::retain(const Service &subject, const QString &policy)
 
 bool Sources::hasNetworkPolicies() const
 {
-    return !m_removed.isEmpty() || !m_policies.isEmpty() ||
+    return !m_removed.isEmpty() || !m_policies.isEmpty() || isolates() ||
            !m_view.state().all(kube::Kind::NetworkPolicy).empty();
+}
+
+bool Sources::isolates() const
+{
+    const auto isConfined = [](const auto &entry) { return confinesNetwork(entry.second->labels); };
+    return std::ranges::any_of(m_policies, &NetworkPolicy::isMarked) ||
+           std::ranges::any_of(m_view.state().all(kube::Kind::Namespace), isConfined);
 }
 
 const Calico &Sources::calico() const
@@ -171,6 +200,7 @@ Inputs Sources::inputs(const QMap<QString, Pod> &local) const
     if (!isolates() && m_removed.isEmpty())
         return inputs;
     inputs.nodes = m_nodes.values();
+    inputs.nodePorts = openNodePorts(m_view.state());
     for (const auto &[key, object] : m_view.state().all(kube::Kind::Service)) {
         if (!m_services.contains(key))
             m_services.insert(key, readService(object->json));

@@ -19,7 +19,8 @@ public:
     bool isCurrent() const { return m_isCurrent; }
     /// As far as is known, also before isCurrent().
     bool hasNetworkPolicies() const;
-    bool isolates() const { return std::ranges::any_of(m_policies, &NetworkPolicy::isMarked); }
+    /// The cluster has an isolated application or a confined namespace.
+    bool isolates() const;
     const Calico &calico() const;
     quint64 calicoIndex() const { return m_calicoMirror.index(); }
     /// The same pod in the API; null if there is none.

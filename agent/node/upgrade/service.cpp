@@ -13,6 +13,7 @@
 #include "agent/operations/saved_objects/engine/manifests.h"
 #include "agent/store/encryption/engine/record.h"
 #include "shared/base/release.h"
+#include "shared/formats/kube/confined_users.h"
 #include "shared/formats/kube/isolation.h"
 #include "shared/formats/kube/status.h"
 #include "shared/protocol/api/app_task.h"
@@ -22,10 +23,11 @@
 #include "shared/protocol/upgrade/migration.h"
 #include "shared/protocol/upgrade/scripts.h"
 
-// The migration has three independent parts. Each follows from stored state, so any leader resumes.
+// The migration has four independent parts. Each follows from stored state, so any leader resumes.
 //
 //     every node upgraded, -+-> each object, then the record on kube-system
 //     and no finding        +-> encryption at rest, if it is off
+//                           +-> the network of confined users' namespaces, also after a restore
 //                           +-> WireGuard, if the nodes' traffic is plain text
 namespace qd::upgrade {
 namespace {
@@ -71,6 +73,16 @@ std::vector<kube::ObjectPtr> unmigratedObjects(const kube::State &state, const H
     return objects;
 }
 
+QStringList namespacesToConfine(const kube::State &state)
+{
+    QList<QJsonObject> objects;
+    for (const char *name : {"Namespace", "RoleBinding"}) {
+        for (const auto &[key, object] : state.all(kube::findResource(name)->kind))
+            objects += object->json;
+    }
+    return kube::confined::namespacesToConfine(objects);
+}
+
 class Service final : public operations::Feature {
 public:
     explicit Service(const operations::Context &context);
@@ -89,6 +101,7 @@ private:
     bool runCheck(operations::Step &step);
     Task<> readScript(QString name, QString revision);
     Task<> migrateObjects();
+    Task<> confineNetwork(QString ns);
     Task<> enableEncryption();
 
     operations::Context m_context;
@@ -123,9 +136,9 @@ Service::Service(const operations::Context &context)
 
 bool Service::isRelevant(const kube::Change &change) const
 {
-    if (change.object().key == kube::systemNamespaceKey())
-        return true;
     const QString &kind = kube::resourceOf(change.kind()).kindName;
+    if (kind == u"Namespace" || kind == u"RoleBinding")
+        return true;
     return std::ranges::any_of(kCheckedKinds, [&](const char *each) { return kind == each; }) &&
            !kube::upgradeHistoryOf(state()).isMigrated();
 }
@@ -140,6 +153,8 @@ void Service::decide(operations::Step &step)
         step.act("objects", migrateObjects());
     if (m_encryption.all().isEmpty() && !m_isEncrypted)
         step.act("encryption", enableEncryption());
+    for (const QString &ns : namespacesToConfine(state()))
+        step.act("namespace " + ns, confineNetwork(ns));
     m_network.decide(step);
 }
 
@@ -215,6 +230,20 @@ Task<> Service::migrateObjects()
         {.kind = "cluster.migrated",
          .subject = "cluster",
          .message = "Migrated the cluster to release " + thisRelease().toString()});
+    co_return {};
+}
+
+Task<> Service::confineNetwork(QString ns)
+{
+    using namespace kube::confined;
+    const kube::Mutation label = [](QJsonObject &json) {
+        if (!kube::objectAt(json, "metadata.labels").contains(kNetworkLabel))
+            kube::setEntry(json, "metadata.labels", kNetworkLabel, kConfinedNetwork);
+        return Result<void>();
+    };
+    const kube::Key key{kube::Kind::Namespace, {}, ns};
+    const QString anyUid;
+    QD_CO_TRY(co_await m_context.kubernetes.api.mutate(key, anyUid, label));
     co_return {};
 }
 

@@ -5,6 +5,8 @@
 #include "shared/formats/kube/json.h"
 #include "shared/formats/kube/labels.h"
 
+#include <QSet>
+
 namespace qd::kube::confined {
 
 Result<void> checkScope(const QString &role, const QStringList &namespaces)
@@ -22,15 +24,20 @@ Result<void> checkScope(const QString &role, const QStringList &namespaces)
 Result<QJsonObject> preparedNamespace(QJsonObject stored, const QString &ns, const QString &role)
 {
     const QString label = "pod-security.kubernetes.io/enforce";
-    const QString level = stringMapAt(stored, "metadata.labels").value(label);
+    const StringMap labels = stringMapAt(stored, "metadata.labels");
+    const QString level = labels.value(label);
     const bool createsPods = role != u"viewer";
     if (createsPods && level == u"privileged")
         return invalid(ns + " allows privileged pods, so its users would be root on the nodes.");
+    const bool lacksNetworkLabel = createsPods && !labels.contains(kNetworkLabel);
     if (stored.isEmpty())
         stored = {{"apiVersion", "v1"}, {"kind", "Namespace"}};
-    else if (!createsPods || !level.isEmpty())
+    else if (!createsPods || (!level.isEmpty() && !lacksNetworkLabel))
         return QJsonObject();
-    setEntry(stored, "metadata.labels", label, "baseline");
+    if (level.isEmpty())
+        setEntry(stored, "metadata.labels", label, "baseline");
+    if (lacksNetworkLabel)
+        setEntry(stored, "metadata.labels", kNetworkLabel, kConfinedNetwork);
     setAt(stored, "metadata.name", ns);
     return stored;
 }
@@ -57,6 +64,23 @@ QJsonObject bindingOf(const QString &user, const QString &role, const QString &n
     QJsonObject metadata{{"name", "quarterdeck-user-" + user}, {"namespace", ns}};
     setEntry(metadata, "labels", kUserLabel, user);
     return {{"metadata", metadata}, {"roleRef", rights}, {"subjects", QJsonArray{subject}}};
+}
+
+QStringList namespacesToConfine(const QList<QJsonObject> &objects)
+{
+    QSet<QString> operated;
+    QStringList unlabelled;
+    for (const QJsonObject &object : objects) {
+        const QString kind = stringAt(object, "kind");
+        const StringMap labels = stringMapAt(object, "metadata.labels");
+        if (kind == u"Namespace" && !labels.contains(kNetworkLabel))
+            unlabelled += stringAt(object, "metadata.name");
+        if (kind == u"RoleBinding" && labels.contains(kUserLabel) &&
+            stringAt(object, "roleRef.name") == u"edit")
+            operated += stringAt(object, "metadata.namespace");
+    }
+    unlabelled.removeIf([&operated](const QString &ns) { return !operated.contains(ns); });
+    return unlabelled;
 }
 
 } // namespace qd::kube::confined

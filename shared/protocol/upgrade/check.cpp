@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/protocol/upgrade/check.h"
 
+#include "shared/formats/kube/confined_users.h"
+#include "shared/formats/kube/isolation.h"
 #include "shared/formats/kube/node_role.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/published_ports.h"
@@ -241,6 +243,51 @@ Findings checkPortsAndRoutes(const History &history, const Objects &objects)
     return found;
 }
 
+bool admitsByAddress(const QJsonObject &policy)
+{
+    for (const QJsonObject &rule : kube::objectsAt(policy, "spec.ingress")) {
+        for (const QJsonObject &peer : kube::objectsAt(rule, "from")) {
+            if (peer.contains(u"ipBlock") && peer[u"ipBlock"] != QJsonObject{{"cidr", "0.0.0.0/0"}})
+                return true;
+        }
+    }
+    return false;
+}
+
+Findings checkPodNetwork(const Objects &objects)
+{
+    QSet<QString> withPods;
+    QSet<QString> withVisitors;
+    for (const QJsonObject &object : objects) {
+        const QString ns = kube::stringAt(object, "metadata.namespace");
+        if (!podOfWorkload(object).isEmpty())
+            withPods += ns;
+        if (kube::stringAt(object, "kind") == u"Service" && kube::isolation::isPublished(object))
+            withVisitors += ns;
+    }
+
+    Findings found;
+    for (const QString &ns : kube::confined::namespacesToConfine(objects)) {
+        if (withPods.contains(ns))
+            found +=
+                {"confined-network", "Namespace/" + ns,
+                 "Its pods will reach other namespaces and the nodes only where those are open to "
+                 "them",
+                 "Connect the applications that it uses and accept this, or label it " +
+                     kube::confined::kNetworkLabel + u'=' + kube::confined::kOpenNetwork};
+    }
+    const bool hasOtherNodes = ofKind(objects, u"Node").size() > 1;
+    for (const QJsonObject &policy : ofKind(objects, u"NetworkPolicy")) {
+        if (hasOtherNodes && admitsByAddress(policy) &&
+            withVisitors.contains(kube::stringAt(policy, "metadata.namespace")))
+            found +=
+                {"visitor-address", findingNameOf(policy),
+                 "Its ipBlock will not admit visitors who enter at another node",
+                 "Admit all to the published port, and give its Service an address list"};
+    }
+    return found;
+}
+
 Findings checkScripts(const Facts &facts)
 {
     Findings found;
@@ -277,7 +324,8 @@ Findings check(const Facts &facts)
     const History history = historyOf(facts.system);
     Findings found = checkWorkloads(history, facts.objects) +
                      checkPortsAndRoutes(history, facts.objects) +
-                     checkApplications(history, facts.objects) + checkScripts(facts);
+                     checkApplications(history, facts.objects) + checkScripts(facts) +
+                     checkPodNetwork(facts.objects);
     for (const auto &[name, text] : facts.unitFiles.asKeyValueRange())
         found += checkUnitFile(name, text);
     found.removeIf([&facts](const Finding &each) { return facts.accepted.contains(each.id()); });

@@ -19,7 +19,8 @@ inline constexpr const char *kCheckedKinds[] = {
     "Ingress",       "Job",       "Node",
     "PriorityClass", "Pod",       "ReplicationController",
     "ReplicaSet",    "Secret",    "Service",
-    "StatefulSet"};
+    "StatefulSet",   "Namespace", "NetworkPolicy",
+    "RoleBinding"};
 
 struct Facts {
     QJsonObject system;         ///< the namespace kube-system; empty if Kubernetes is not in use

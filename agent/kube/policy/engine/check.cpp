@@ -129,6 +129,7 @@ Result<api::NetworkVerdict> check(
     packet->source = from->addresses.first();
     packet->destination = to->addresses.first();
     verdict.egress = decide(model, *from, from->egress, *packet);
+    const api::NetworkDecision confinement = decide(model, *from, from->confinement, *packet);
     packet->source = sourceSeenBy(*to, *from, nodes);
     verdict.ingress = decide(model, *to, to->ingress, *packet);
     if (packet->source != from->addresses.first() && to->ingress.isIsolated())
@@ -141,6 +142,8 @@ Result<api::NetworkVerdict> check(
         verdict.ingress = {true, "Traffic from its own node is always allowed"};
     else if (isLocal && from->type == Type::Pod && !from->isSealed && to->type == Type::Node)
         verdict.egress = {true, "Traffic to its own node is always allowed"};
+    if (!confinement.allowed)
+        verdict.egress = confinement;
     verdict.allowed = verdict.egress.allowed && verdict.ingress.allowed;
     verdict.warnings.removeDuplicates();
     return verdict;

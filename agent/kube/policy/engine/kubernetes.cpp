@@ -4,6 +4,7 @@
 #include "agent/kube/admission/validation.h"
 #include "agent/kube/core/storage.h"
 #include "agent/kube/schema/schema.h"
+#include "shared/formats/kube/confined_users.h"
 #include "shared/formats/kube/restricted_ports.h"
 
 namespace qd::policy {
@@ -123,6 +124,12 @@ Service readService(const QJsonObject &json)
     for (const QString &range : ranges)
         service.visitors = service.visitors | parseCidr(range.trimmed()).value_or(RangeSet());
     return service;
+}
+
+bool confinesNetwork(const kube::StringMap &labels)
+{
+    using namespace kube::confined;
+    return labels.value(kNetworkLabel, kOpenNetwork) != kOpenNetwork;
 }
 
 NetworkPolicy readNetworkPolicy(const QString &key, const QByteArray &value)

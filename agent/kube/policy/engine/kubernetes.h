@@ -69,6 +69,9 @@ struct Service {
 
 Service readService(const QJsonObject &json);
 
+/// Whether the pods of a namespace with these labels reach only what is open to them.
+bool confinesNetwork(const kube::StringMap &labels);
+
 /// From a key below kPolicyKeys. A value that cannot be read gives a policy with a `problem`, which
 /// isolates all pods of its namespace in both directions.
 NetworkPolicy readNetworkPolicy(const QString &key, const QByteArray &value);

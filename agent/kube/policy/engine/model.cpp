@@ -92,6 +92,7 @@ public:
     explicit Compiler(const Inputs &inputs)
         : m_inputs(inputs)
     {
+        m_model.nodePorts = inputs.nodePorts;
     }
 
     void addPod(const Pod &pod, Endpoint endpoint)
@@ -121,6 +122,9 @@ public:
             });
         }
         isolate(pod, endpoint);
+        if (confinesNetwork(m_inputs.namespaceLabels.value(pod.ns)))
+            use(endpoint.confinement, "confined namespace " + pod.ns, {},
+                [&] { return confinementRules(pod.ns); });
         m_model.endpoints.append(endpoint);
     }
 
@@ -230,6 +234,60 @@ private:
                 addPort(rules, open, port);
             }
         }
+        return rules;
+    }
+
+    /// The sender's node decides, because another node learns of a new pod too late to refuse it.
+    QList<Rule> confinementRules(const QString &ns) const
+    {
+        const auto podsOf = [this](const QString &space, const kube::Selector &selector) {
+            return podAddresses(
+                [&](const Pod &pod) { return pod.ns == space && selector.matches(pod.labels); });
+        };
+        const RangeSet own = podsOf(ns, {});
+        QList<Rule> rules{{.origin = "They share a namespace", .destinations = own}};
+
+        // A chart's policy often opens a port to all, which is no decision about this namespace.
+        for (const NetworkPolicy &policy : m_inputs.policies) {
+            if (policy.ns == ns || !policy.ingress)
+                continue;
+            const QString name = "NetworkPolicy " + policy.ns + u'/' + policy.name;
+            for (Rule rule : policyRules(policy, name, true)) {
+                if ((rule.sources & own).isEmpty() ||
+                    (!policy.isMarked && rule.sources == RangeSet::all()))
+                    continue;
+                rule.destinations = rule.destinations & podsOf(policy.ns, policy.pods);
+                rules += rule;
+            }
+        }
+        for (const Service &service : m_inputs.services) {
+            if (!service.pods || service.published.isEmpty())
+                continue;
+            const Rule open{
+                .origin = "The port is published",
+                .sources = service.visitors,
+                .destinations = podsOf(service.ns, *service.pods)};
+            for (const NetworkPolicy::Port &port : service.published)
+                addPort(rules, open, port);
+        }
+        const Rule dns{.origin = "Cluster DNS", .destinations = podsOf("kube-system", {})};
+        for (const char *protocol : {"tcp", "udp"})
+            addPort(rules, dns, {protocol, {}, RangeSet(QList<RangeSet::Range>{{53, 53}})});
+
+        RangeSet nodes;
+        RangeSet cluster = podAddresses([](const Pod &) { return true; });
+        for (const auto &[address, subnet] : m_inputs.nodes) {
+            nodes = nodes | RangeSet::of({address, 32});
+            cluster = cluster | RangeSet::of(subnet);
+        }
+        addPort(
+            rules, {.origin = "The ingress and the Kubernetes API are open", .destinations = nodes},
+            {"tcp", {}, m_inputs.nodePorts});
+        rules +=
+            {.origin = "The namespace " + ns + " is confined",
+             .allows = false,
+             .destinations = cluster | nodes};
+        rules += {.origin = "It is outside the cluster"};
         return rules;
     }
 
@@ -384,7 +442,8 @@ private:
 Model compile(const Inputs &inputs, const std::function<bool(const Endpoint &)> &isWanted)
 {
     Compiler compiler(inputs);
-    const bool isolates = std::ranges::any_of(inputs.policies, &NetworkPolicy::isMarked);
+    const bool isolates = std::ranges::any_of(inputs.policies, &NetworkPolicy::isMarked) ||
+                          std::ranges::any_of(inputs.namespaceLabels, confinesNetwork);
     std::set<std::pair<QString, Ipv4>> taken;
     for (const Pod &pod : inputs.pods) {
         Endpoint endpoint;

@@ -14,8 +14,9 @@ struct Inputs {
     QMap<QString, kube::StringMap> namespaceLabels;
     QList<NetworkPolicy> policies;
     Calico calico;
-    QList<Service> services = {}; ///< only if a policy is marked
+    QList<Service> services = {}; ///< only if a policy is marked, or a namespace confined
     QList<network::NodeRecord> nodes = {};
+    RangeSet nodePorts = {}; ///< the TCP ports of the nodes that confined pods may use
 };
 
 struct Rule {
@@ -49,17 +50,23 @@ struct Endpoint {
     QString mac;
     Filter ingress;
     Filter egress;
+    Filter
+        confinement; ///< of its namespace; must pass as well as `egress`, which its user can widen
     QStringList problems;  ///< what cannot be read, and therefore allows nothing
     bool isSealed = false; ///< it cannot reach its own node either, except for DNS
     int port = 0;          ///< see Pod; only while the cluster has an isolated application
     RangeSet neighbours;   ///< the pods whose broadcasts pass its isolation
 
-    bool isFiltered() const { return ingress.isIsolated() || egress.isIsolated(); }
+    bool isFiltered() const
+    {
+        return ingress.isIsolated() || egress.isIsolated() || confinement.isIsolated();
+    }
 };
 
 struct Model {
     QList<Endpoint> endpoints;
     QList<QList<Rule>> lists;
+    RangeSet nodePorts = {}; ///< see Inputs
 };
 
 /// The model has only the pods and containers that `isWanted` accepts. It sees them without

@@ -31,7 +31,7 @@ QByteArray setMatch(const QByteArray &field, const RangeSet &set)
 
 QByteArray ruleLine(const Rule &rule)
 {
-    if (rule.sources.isEmpty() || rule.destinations.isEmpty())
+    if (rule.sources.isEmpty() || rule.destinations.isEmpty() || rule.destinationPorts.isEmpty())
         return {};
     const auto number = [](const char *field, int value, bool isSet) {
         return isSet ? field + QByteArray::number(value) + ' ' : QByteArray();
@@ -64,17 +64,19 @@ QByteArray dispatch(const QByteArray &field, const QByteArrayList &elements)
     return elements.isEmpty() ? QByteArray() : field + " vmap { " + elements.join(", ") + " }\n";
 }
 
-/// Adds the chains of one direction of an endpoint to `chains`, and returns their map elements.
-QByteArrayList addFilter(QByteArray &chains, const Endpoint &endpoint, bool isIngress)
+/// Adds the chains of one filter of an endpoint to `chains`, and returns their map elements.
+QByteArrayList
+addFilter(QByteArray &chains, const Endpoint &endpoint, const Filter &filter, const char *prefix)
 {
-    const Filter &filter = isIngress ? endpoint.ingress : endpoint.egress;
+    const bool isIngress = &filter == &endpoint.ingress;
+    const bool limitsBroadcasts = endpoint.isSealed || &filter == &endpoint.confinement;
     QByteArrayList elements;
     for (const Ipv4 address : filter.isIsolated() ? endpoint.addresses : QList<Ipv4>()) {
-        const QByteArray name = (isIngress ? "to-" : "from-") + dottedQuad(address);
+        const QByteArray name = prefix + dottedQuad(address);
         // It may reach itself through a Service.
         QByteArray rules = (isIngress ? "ip saddr " : "ip daddr ") + dottedQuad(address) +
                            " ct status dnat accept\n";
-        if (!isIngress && endpoint.isSealed && !endpoint.neighbours.isEmpty())
+        if (!isIngress && limitsBroadcasts && !endpoint.neighbours.isEmpty())
             rules += "oifname \"qd0\" " + kIsBroadcast + "accept\n"; // bridgeScript() decides
         for (const qsizetype list : filter.lists)
             rules += "jump rules-" + QByteArray::number(list) + '\n';
@@ -137,17 +139,22 @@ QByteArray tableScript(const Model &model, bool isCalicoHost)
     QByteArrayList from;
     QByteArrayList to;
     QByteArrayList fromContainers;
+    QByteArrayList fromConfined;
     QByteArray genuine;
+    QList<RangeSet::Range> confined;
     QList<RangeSet::Range> sealed;
     bool hasFilteredPod = false;
     for (const Endpoint &endpoint : model.endpoints) {
-        const QByteArrayList egress = addFilter(chains, endpoint, false);
+        const QByteArrayList egress = addFilter(chains, endpoint, endpoint.egress, "from-");
         from += egress;
-        to += addFilter(chains, endpoint, true);
+        to += addFilter(chains, endpoint, endpoint.ingress, "to-");
+        fromConfined += addFilter(chains, endpoint, endpoint.confinement, "confined-");
         if (endpoint.type == Endpoint::Type::Pod) {
             hasFilteredPod = hasFilteredPod || endpoint.isFiltered();
             if (endpoint.isSealed)
                 sealed.append({endpoint.addresses.first(), endpoint.addresses.first()});
+            if (endpoint.confinement.isIsolated())
+                confined.append({endpoint.addresses.first(), endpoint.addresses.first()});
             continue;
         }
         isCalicoHost = true;
@@ -156,7 +163,7 @@ QByteArray tableScript(const Model &model, bool isCalicoHost)
             genuine += "iifname \"" + endpoint.interface.toLatin1() + "\" ether saddr " +
                        endpoint.mac.toLatin1() + " ip saddr " + dottedQuad(address) + " accept\n";
     }
-    const QByteArray bridge = bridgeScript(model, RangeSet(sealed));
+    const QByteArray bridge = bridgeScript(model, RangeSet(sealed + confined));
     if (!hasFilteredPod && !isCalicoHost)
         return bridge + removalScript();
 
@@ -170,11 +177,22 @@ QByteArray tableScript(const Model &model, bool isCalicoHost)
         ingress += "oifname \"qd0\" meta nfproto ipv6 drop\n"
                    "oifname \"qd0\" " +
                    kIsBroadcast + "drop\n";
+    const QByteArray repliesAndDns =
+        kAcceptEstablished +
+        ("meta l4proto { tcp, udp } th dport " + QByteArray::number(kube::proxy::kDnsListenPort)) +
+        " accept\n";
     if (!sealed.isEmpty()) { // the node's ingress and published ports lead to other pods
-        const QByteArray dns = "meta l4proto { tcp, udp } th dport " +
-                               QByteArray::number(kube::proxy::kDnsListenPort) + " accept\n";
         const QByteArray rest = ruleLine({.allows = false, .sources = RangeSet(sealed)});
-        chains += baseChain("sealed", "input", -10, kAcceptEstablished + dns + rest);
+        chains += baseChain("sealed", "input", -10, repliesAndDns + rest);
+    }
+    if (!confined.isEmpty()) { // units and pods on the host's network listen on the node
+        const QByteArray open =
+            ruleLine({.protocol = protocolNumber("tcp"), .destinationPorts = model.nodePorts});
+        const QByteArray rest = ruleLine({.allows = false, .sources = RangeSet(confined)});
+        chains += baseChain("confined-node", "input", -10, repliesAndDns + open + rest) +
+                  baseChain(
+                      "confined", "forward", -12,
+                      kAcceptEstablished + dispatch("ip saddr", fromConfined));
     }
     // What the node relays for a visitor does not pass the forward hook.
     const QByteArray isRelayed = "ip dscp " + QByteArray::number(kube::proxy::kVisitorDscp);
