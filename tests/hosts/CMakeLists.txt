@@ -32,6 +32,7 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64") # User-Mode Linux
     qd_hosts_test(replicated_faults 6000 CPU_BOUND ARGS Faults)
     qd_hosts_test(patches_replicated 3000 CPU_BOUND ARGS Replicated)
     qd_hosts_test(patches_kernel 3000 CPU_BOUND ARGS Kernel)
+    qd_hosts_test(encrypted 1200 CPU_BOUND)
     qd_hosts_test(sites 1800 CPU_BOUND)
 endif()
 qd_hosts_test(tutorial 1200 ARGS Tutorial)

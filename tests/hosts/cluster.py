@@ -270,7 +270,8 @@ class Cluster(HostCase):
 
     def test_30_a_broken_overlay_is_reported(self) -> None:
         host = self.cluster.voters[1]
-        self.check_dropped_packets_are_reported(rf"(?s)(?=.*{host.name})(?=.*8472)", host, "udp dport 8472")
+        self.check_dropped_packets_are_reported(rf"(?s)(?=.*{host.name})(?=.*(8285|8472))", host,
+                                                "udp dport { 8285, 8472 }")
 
     def test_31_broken_dns_is_reported(self) -> None:
         """As with a firewall that lacks the rule for pods. The host's own queries still pass."""

@@ -29,6 +29,9 @@ OPTIONAL_PACKAGES = ("ca-certificates", "containernetworking-plugins", "curl", "
 NODE_PORT = 30080
 REPLICAS = 3
 POLL_SECONDS = 0.5
+# The hosts share the machine's kernel. If that lacks WireGuard, health asks for this choice.
+PLAIN_TEXT_WITHOUT_WIREGUARD = ('case "$(qdctl cluster health --json || true)" in '
+                                "*'The kernel lacks WireGuard'*) qdctl network backend vxlan;; esac")
 
 Result = TypeVar("Result")
 
@@ -192,8 +195,8 @@ class HostCluster:
         eventually(self.check_dns, 15, "pods resolve names")
 
     def await_healthy(self, seconds: float = 20) -> None:
-        eventually(lambda: self.first.output("qdctl cluster health --strict && qdctl doctor"), seconds,
-                   "health and doctor report no problem")
+        script = f"{PLAIN_TEXT_WITHOUT_WIREGUARD}; qdctl cluster health --strict && qdctl doctor"
+        eventually(lambda: self.first.output(script), seconds, "health and doctor report no problem")
 
     def reboot(self, host: Host) -> None:
         host.reboot()

@@ -146,12 +146,12 @@ class LifeCycle(ReplicatedCase):
         self.await_copies()
         self.admin(f"qdctl volume prune --yes {CLAIM}")
 
-    def test_7_it_follows_the_overlay_to_wireguard(self) -> None:
-        primary, *_ = self.await_copies()
+    def test_7_it_outlasts_a_switch_of_the_overlay(self) -> None:
+        self.await_copies()
         with self.writes():
-            self.admin("qdctl network backend wireguard")
-            sockets = "ss -Htn state established '( sport >= 17000 and sport < 18000 )'"
-            eventually(lambda: self.assertRegex(primary.output(sockets), r"10\.244\.\S+ +10\.244\."), 60, "it moves")
+            for backend in ("vxlan", "wireguard"):
+                self.admin(f"qdctl network backend {backend}")
+                self.await_copies()
             self.await_copies()[0].reboot()
 
     def test_8_an_outdated_copy_needs_an_admin(self) -> None:

@@ -90,6 +90,7 @@ class Unattended(LedgerCase):
         host, first = self.database_host(), self.cluster.first
         pod = self.cluster.pods("db")[0]["status"]["podIP"]
         service = self.cluster.kubectl("get service db --output jsonpath={.spec.clusterIP}")
+        first.run("qdctl network backend vxlan")  # WireGuard closes these ways to admitted hosts too
         tunnel, = json.loads(host.in_network("ip", "-json", "link", "show", "flannel.1"))
         shell(f"ip link add outside up type vxlan id 1 remote {host.address} dstport 8472\n"
               f"ip neighbour add {pod} lladdr {tunnel['address']} dev outside\n"

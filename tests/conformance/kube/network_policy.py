@@ -190,6 +190,45 @@ class Policy(PolicyCase):
         self.expect(denied=["guest db 8081"])
 
     @proves()
+    def test_2_the_pods_of_a_confined_operator_reach_only_what_is_open_to_them(self):
+        def label(value):
+            self.api.patch("Namespace", "other", {"metadata": {"labels": {"quarterdeck/network": value}}})
+
+        def labels():
+            return self.api.get("Namespace", "other")["metadata"]["labels"]
+        address = self.api.apply(service("db"))["spec"]["clusterIP"]
+        self.start_pods({"mate": (2, "other", "db", 8080)})
+        self.addCleanup(self.api.delete, "Pod", "mate", "other")
+        for node in ("node-1", "node-2"):
+            serve(self.spaces[node])
+        nodes = [f"guest {each} 9000" for each in self.cluster.node_ips]
+        self.expect(["guest db 8080", "guest far 8080", *nodes])
+
+        self.cluster.ctl("access", "invite", "maria", "--role", "operator", "--namespace", "other")
+        self.addCleanup(label, "open")
+        everything = policy("mine", {}, policyTypes=["Egress"], egress=[{}])
+        self.api.create({**everything, "metadata": {"name": "mine", "namespace": "other"}})
+        self.addCleanup(self.api.delete, "NetworkPolicy", "mine", "other")
+        self.api.apply(policy("chart", role("db"), ingress=[{"ports": [{"port": 8080}]}]))
+        self.expect(["guest mate 8080", "mate guest 5353/udp", "far guest 8080", "far db 8080"],
+                    ["guest db 8080", "guest near 8080", "guest far 5353/udp", "mate db 8080", "mate far icmp", *nodes])
+        self.expect([f"far {address} 80"], [f"{name} {address} 80" for name in ("guest", "mate")], check=False)
+        script = "nslookup -type=a kubernetes.default.svc.cluster.local && nc -w 3 $KUBERNETES_SERVICE_HOST 443 -e true"
+        for name in ("guest", "mate"):
+            self.kubectl("-n", "other", "exec", name, "--", "sh", "-c", script)
+
+        named = {"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "other"}}}
+        self.api.apply(policy("named", role("db"), ingress=[{"from": [named], "ports": [{"port": 8081}]}]))
+        self.api.apply(service("far", type="NodePort"))
+        self.addCleanup(self.api.delete, "Service", "far")
+        self.expect(["guest db 8081", "mate db 8081", "guest far 8080"], ["guest db 8080", "guest far 8081"])
+
+        label(None)  # as in a namespace of an earlier release
+        wait_for(lambda: labels().get("quarterdeck/network") == "confined", 20, "the leader labels it")
+        label("open")
+        self.expect(["guest db 8080", "guest near 8080", *nodes])
+
+    @proves()
     def test_3_egress_to_blocks_and_named_ports(self):
         self.api.apply(policy("out", {"matchLabels": {"app": "far"}}, policyTypes=["Egress"], egress=[
             {"to": [{"ipBlock": {"cidr": "10.244.0.0/16", "except": [self.ips["db"] + "/32"]}}],

@@ -3,6 +3,7 @@
 
 Each node has a second link, to a visitor. The test opens its servers in the network namespaces of idle pods.
 """
+import ipaddress
 import json
 import os
 import pathlib
@@ -21,6 +22,7 @@ from web_sites import browse, family_of, serve_http
 TCP, UDP = socket.SOCK_STREAM, socket.SOCK_DGRAM
 PUBLIC4, PUBLIC6, SECOND6 = "198.51.100.1", "2001:db8::1", "2001:db8::11"
 VISITOR4, VISITOR6 = "198.51.100.2", "2001:db8::2"
+STAND_IN = "192.88.99.200"
 
 
 class Visitors(IngressCase):
@@ -86,7 +88,36 @@ class Visitors(IngressCase):
         self.assertNotIn("nodePort", str(self.api.get("Service", "web-published", "shop")["spec"]["ports"]))
 
     @proves()
-    def test_2_a_policy_holds_for_ipv6_visitors(self) -> None:
+    def test_1_no_visitor_has_an_insiders_address(self) -> None:
+        self.assertTrue(ipaddress.ip_address(STAND_IN).is_global)
+        away = 3 - self.home
+        for kind in (TCP, UDP):
+            for node, address in ((away, PUBLIC4), (away, PUBLIC6), (self.home, PUBLIC6)):
+                self.assertEqual(self.expect("web", node, address, 8081, kind), STAND_IN, (node, address))
+
+        # The far node must not take a repeated SYN for the entry node's own.
+        self.nodes[self.home].sh("nft 'add table lossy; add chain lossy in { type filter hook prerouting priority -400; "
+                                 "}; add rule lossy in tcp dport 8080 tcp flags syn numgen inc mod 2 == 0 drop'")
+        self.addCleanup(self.nodes[self.home].sh, "nft delete table lossy")
+        with self.visitors[away].socket() as client:
+            self.assertEqual(exchange(client, (PUBLIC4, 8081), 10), ("web", STAND_IN))
+
+    @proves()
+    def test_1_visitors_of_a_manifests_ports_are_no_insiders(self) -> None:
+        self.api.apply(pod("mail", container(script=f"{IDLE} # mail"), labels={"app": "mail"}, nodeName="node-1"))
+        self.api.apply(pod("host", container(), labels={"app": "host"}, nodeName="node-1", hostNetwork=True))
+        serve(namespace_of("sh", "-c", f"{IDLE} # mail"), "mail")
+        serve(self.nodes[1], "host")
+        self.addCleanup(self.api.delete, "Pod")
+        for name, port in (("mail", 2525), ("host", 2526)):
+            self.api.create(service(name, port, 8080, type="LoadBalancer"))
+            self.addCleanup(self.api.delete, "Service", name)
+            self.assertEqual(self.expect(name, 1, PUBLIC4, port), VISITOR4)
+            for node, address in ((2, PUBLIC4), (1, PUBLIC6), (2, PUBLIC6)):
+                self.assertEqual(self.expect(name, node, address, port), STAND_IN, (name, node, address))
+
+    @proves()
+    def test_2_a_policy_holds_for_visitors_at_every_node(self) -> None:
         path = f"{NETWORKING}/namespaces/shop/networkpolicies"
         private = [{"ipBlock": {"cidr": each}} for each in ("10.0.0.0/8", "192.168.0.0/16")]
         rules = [{"from": private}, {"ports": [{"port": 8080, "protocol": "UDP"}]}]
@@ -94,6 +125,7 @@ class Visitors(IngressCase):
                                      "metadata": {"name": "lan"}, "spec": {"podSelector": {}, "ingress": rules}})
         self.addCleanup(self.api.call, "DELETE", path + "/lan")
         for node in self.nodes:
+            self.expect(TIMED_OUT[0], node, PUBLIC4)
             self.expect(TIMED_OUT[0], node, PUBLIC6)
             self.expect("web", node, PUBLIC6, 8081, UDP)
 
@@ -175,7 +207,7 @@ class Visitors(IngressCase):
 
         end_upgrade(self)
         self.expect(REFUSED[0], 1, PUBLIC4, node_port)
-        self.assertIn("mail server", self.up("8081:8080", "25:8080", "30081:8080").stderr)
+        self.up("8081:8080", "25:8080", "30081:8080").check_returncode()
         expect_no_new_address()
         self.kubectl("annotate", "-n", "shop", "service", "--all", "--overwrite", "quarterdeck/published-addresses=all")
         self.expect("web", 1, PUBLIC6, 30081)

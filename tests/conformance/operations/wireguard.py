@@ -9,7 +9,8 @@ import socket
 import subprocess
 from unittest import mock
 
-from kube_case import KubeCase, container, pod
+from kube_case import KubeCase, container, manifest, pod
+from kube_services import exchange, serve
 from network_namespaces import Namespace, NewNamespace, node_namespace
 from qdtest import main, proves, wait_for
 
@@ -18,7 +19,8 @@ END = b"end-of-capture"
 
 
 class WireGuardCase(KubeCase):
-    """A voter and a worker, each with a pod. One TCP connection between the pods lasts through all tests."""
+    """A voter and a worker, each with a pod. Two TCP connections last through all tests: one between the pods, and
+    one between the nodes' own addresses, as from the ingress to a unit."""
     NETWORK = "own"
     WORKERS = 1
 
@@ -30,13 +32,20 @@ class WireGuardCase(KubeCase):
             cls.api.create(pod(f"pod-{number}", container(), nodeName=f"node-{number}"))
         cls.pod_ip = wait_for(lambda: cls.api.get("Pod", "pod-2")["status"].get("podIP"), 90, "the pod's address")
         cls.pods = {number: Namespace(wait_for(lambda: cls.pod_process(number), 90, "the pod")) for number in cls.nodes}
-        with cls.pods[2].socket() as listener:
-            listener.bind((cls.pod_ip, 0))
+        cls.connections = [cls.connect(cls.pods[1], cls.pods[2], cls.pod_ip),
+                           cls.connect(cls.nodes[1], cls.nodes[2], cls.cluster.node_ips[1])]
+
+    @classmethod
+    def connect(cls, client, server, address):
+        with server.socket() as listener:
+            listener.bind((address, 0))
             listener.listen()
-            cls.sender = cls.enterClassContext(cls.pods[1].socket())
-            cls.sender.connect(listener.getsockname())
-            cls.receiver = cls.enterClassContext(listener.accept()[0])
-            cls.receiver.settimeout(60)
+            sender = cls.enterClassContext(client.socket())
+            sender.connect(listener.getsockname())
+            receiver = cls.enterClassContext(listener.accept()[0])
+        for end in (sender, receiver):
+            end.settimeout(60)
+        return sender, receiver
 
     @classmethod
     def pod_process(cls, number):
@@ -46,10 +55,10 @@ class WireGuardCase(KubeCase):
                     return int(pid)
         return None
 
-    def transfer(self):
+    def transfer(self, connections=None):
         """Full-sized packets in both directions."""
         data = MARKER * 1000
-        for source, target in ((self.sender, self.receiver), (self.receiver, self.sender)):
+        for source, target in (way for ends in connections or self.connections for way in (ends, ends[::-1])):
             source.sendall(data)
             with target.makefile("rb") as stream:
                 self.assertTrue(stream.read(len(data)) == data)
@@ -62,7 +71,7 @@ class WireGuardCase(KubeCase):
         with open(path, "wb") as file, subprocess.Popen(command, stdout=file, stderr=subprocess.PIPE) as tcpdump:
             def complete():
                 with self.nodes[1].socket(socket.SOCK_DGRAM) as last, open(path, "rb") as written:
-                    last.sendto(END, (self.cluster.node_ips[1], 9))
+                    last.sendto(END, (self.cluster.node_ips[1], 8472))  # stays outside the tunnel
                     packets = written.read()
                 return END in packets and packets
             try:
@@ -78,7 +87,8 @@ class WireGuardCase(KubeCase):
                           for row in rows], [("Ready", backend, False, 1, "")] * 2)
 
     def assert_switch_encrypts(self):
-        self.assertTrue(MARKER in self.capture(self.transfer))
+        for ends in self.connections:
+            self.assertTrue(MARKER in self.capture(lambda: self.transfer([ends])))
         options = self.nodes[1].read("/run/flannel_docker_opts.env")
         self.switch("wireguard")
         packets = self.capture(self.transfer)
@@ -135,6 +145,34 @@ class WireGuard(WireGuardCase):
         wait_for(lambda: "FLANNEL-SEAL-OUT" in self.nodes[2].sh("iptables-save"), 20, "the rules are restored")
 
     @proves()
+    def test_3_the_tunnel_keeps_the_nodes_addresses(self):
+        first, second = self.cluster.node_ips
+        for node in self.nodes.values():
+            node.sh("sysctl -q net.ipv4.conf.all.rp_filter=1")
+        ports = [{"port": 80, "targetPort": 8080, "nodePort": 30080}]
+        self.api.create(manifest("Service", "host", spec={"type": "NodePort", "ports": ports}))
+        self.api.create(manifest("Endpoints", "host", subsets=[{"addresses": [{"ip": second}],
+                                                                "ports": [{"port": 8080}]}]))
+        service = self.api.get("Service", "host")["spec"]["clusterIP"]
+        serve(self.nodes[2], MARKER.decode())
+
+        def ask(client, target, kind=socket.SOCK_STREAM):
+            with client.socket(kind) as asking:
+                return exchange(asking, target, 2)
+
+        def ask_all():
+            for client in (self.nodes[1], self.pods[1]):
+                for target in ((second, 8080), (service, 80), (first, 30080)):
+                    wait_for(lambda: ask(client, target) == (MARKER.decode(), first), 20, str(target))
+                self.assertEqual(ask(client, (second, 8080), socket.SOCK_DGRAM), (MARKER.decode(), first))
+            self.assertEqual(ask(self.pods[2], (first, 30080))[0], MARKER.decode())
+        self.assertFalse(MARKER in self.capture(ask_all))
+
+        self.nodes[2].sh("ip address add 192.168.231.222/32 dev eth0")
+        self.addCleanup(self.nodes[2].sh, "ip address delete 192.168.231.222/32 dev eth0")
+        self.assertEqual(ask(self.nodes[1], ("192.168.231.222", 8080))[1], first, "a floating address still replies")
+
+    @proves()
     def test_4_the_tunnel_outlives_the_agent(self):
         (before,) = self.nodes[2].ip("link show flannel-wg")
         agent = self.cluster.agent_pid(2)
@@ -151,7 +189,8 @@ class WireGuard(WireGuardCase):
         try:
             self.nodes[1].sh("ip link delete flannel-wg")
             with self.pods[1].socket(socket.SOCK_DGRAM) as inside:
-                self.assertFalse(MARKER in self.capture(lambda: inside.sendto(MARKER, (self.pod_ip, 9))))
+                for address in (self.pod_ip, self.cluster.node_ips[1]):
+                    self.assertFalse(MARKER in self.capture(lambda: inside.sendto(MARKER, (address, 9))))
         finally:
             os.kill(agent, signal.SIGCONT)
         self.transfer()
@@ -163,6 +202,7 @@ class WireGuard(WireGuardCase):
         self.assertTrue(MARKER in self.capture(self.transfer))
         for number, node in self.nodes.items():
             self.assertEqual(node.ip("link show flannel-wg"), [])
+            self.assertNotIn("fwmark", node.sh("ip rule"))
             self.assertNotIn("FLANNEL-SEAL", node.sh("iptables-save"))
             wait_for(lambda: not self.cluster.pid_of(number, "wireguard-go"), 20, "wireguard-go exits")
             self.assertEqual(self.api.get("Pod", f"pod-{number}")["status"]["containerStatuses"][0]["restartCount"], 0)

@@ -105,6 +105,33 @@ private Q_SLOTS:
                                "source-ranges:Service/listed"}));
     }
 
+    void aNetworkThatNarrowsIsNamed()
+    {
+        const QString inShop = ", 'namespace': 'shop'";
+        const auto policy = [&inShop](const QString &name, const QString &range) {
+            const QString from = "{'from': [{'ipBlock': {'cidr': '" + range + "'}}]}";
+            return objectOf("NetworkPolicy", name, "'spec': {'ingress': [" + from + "]}", inShop);
+        };
+        Facts facts{
+            systemWith("'quarterdeck/published-ports': 'on'"),
+            {objectOf("Namespace", "shop", "'spec': {}"), objectOf("Node", "a", "'spec': {}"),
+             objectOf("Node", "b", "'spec': {}"), objectOf("Pod", "web", "'spec': {}", inShop),
+             objectOf("Service", "web", kBalancer, inShop), policy("lan", "10.0.0.0/8"),
+             policy("all", "0.0.0.0/0"),
+             objectOf(
+                 "RoleBinding", "maria", "'roleRef': {'name': 'edit'}",
+                 inShop + ", 'labels': {'quarterdeck/user': 'maria'}")}};
+        QCOMPARE(
+            idsOf(facts),
+            QStringList(
+                {"confined-network:Namespace/shop", "visitor-address:NetworkPolicy/shop/lan"}));
+
+        facts.objects[0] = objectOf(
+            "Namespace", "shop", "'spec': {}", ", 'labels': {'quarterdeck/network': 'open'}");
+        facts.objects.removeAt(1);
+        QCOMPARE(idsOf(facts), QStringList());
+    }
+
     void theOldChoiceBecomesTheObjectsOwnSetting()
     {
         const History history = historyOf(systemWith({}));
