@@ -12,7 +12,7 @@ import time
 import archives
 import debian_root
 import sample_images
-from host_cluster import HostCase, eventually
+from host_cluster import PLAIN_TEXT_WITHOUT_WIREGUARD, HostCase, eventually
 from lifecycle import NEXT, START, SUDO, fill, trust
 from qdtest import SOURCE, Case, main, time_bound
 from stock_host import GATEWAY, Host, Site, log, on_each
@@ -192,7 +192,8 @@ class FromConsole(BareHosts):
         return eventually(fetch, 90, "the application answers")
 
     def await_healthy(self) -> None:
-        eventually(lambda: self.desk.run("qdctl cluster health --strict"), 90, "the cluster is healthy")
+        script = f"{PLAIN_TEXT_WITHOUT_WIREGUARD}; qdctl cluster health --strict"
+        eventually(lambda: self.desk.run(script), 90, "the cluster is healthy")
 
 
 class Wizard(FromConsole):

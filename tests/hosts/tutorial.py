@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 
 from guide import Example, Section
-from host_cluster import eventually
+from host_cluster import PLAIN_TEXT_WITHOUT_WIREGUARD, eventually
 from qdtest import SOURCE, main
 from server_case import DOMAIN, ServerCase, first_hour
 from stock_host import log, on_each
@@ -35,6 +35,8 @@ class PageCase(ServerCase):
         if command.startswith("export PATH="):
             self.desk.environment["PATH"] = self.desk.run(f'{command}; printf %s "$PATH"')
             return
+        if command == "qdctl cluster health":
+            self.desk.run(PLAIN_TEXT_WITHOUT_WIREGUARD)
         if command.startswith("cat /var/"):
             output = self.victim.run(command)
         else:

@@ -97,5 +97,23 @@ class OnOneLan(PlainCase):
         self.expect(lambda: not self.cause(), 30, "the admin has chosen")
 
 
+class BehindNat(PlainCase):
+    @classmethod
+    def node(cls, name: str, network: routers.Cloud, number: int) -> Node:
+        node = super().node(name, network, number)
+        node.host.sh(f"mkdir -p /run/flannel; echo FLANNELD_PUBLIC_IP={network.public_address(number)} "
+                     ">/run/flannel/options.env")
+        return node
+
+    @proves()
+    def test_the_tunnel_carries_the_public_addresses(self) -> None:
+        cloud = routers.Cloud(self.internet)
+        first = self.start_cluster(cloud)
+        second = self.add_node(cloud)
+        first.ctl("network", "backend", "wireguard")
+        self.assertEqual(self.tunnelled_source(first.host, second.host, cloud.public_address(2)),
+                         cloud.public_address(1))
+
+
 if __name__ == "__main__":
     main()

@@ -7,12 +7,15 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 from unittest import mock
 
 from kube_case import KubeCase, container, manifest, pod
-from kube_services import exchange, serve
 from network_namespaces import Namespace, NewNamespace, node_namespace
-from qdtest import main, proves, wait_for
+from qdtest import SOURCE, main, proves, wait_for
+
+sys.path.append(os.path.join(SOURCE, "tests/conformance/kube"))
+from kube_services import exchange, serve  # noqa: E402
 
 MARKER = b"plain-text-marker."
 END = b"end-of-capture"
