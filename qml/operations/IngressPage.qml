@@ -98,6 +98,10 @@ OperationsPage {
                      "example": "192.168.1.0/24", "within": "options", "sparse": true},
                     {"name": "password", "label": qsTr("Login (USER:PASSWORD)"),
                      "type": "secret", "within": "options", "sparse": true},
+                    {"name": "backend-ca", "label": qsTr("Trusted certificate (PEM, or none)"),
+                     "within": "options", "sparse": true, "advanced": true},
+                    {"name": "backend-name", "label": qsTr("Name in its certificate"),
+                     "within": "options", "sparse": true, "advanced": true},
                     {"name": "via", "label": qsTr("Through nodes (empty: automatic)"),
                      "type": "list", "advanced": true, "offer": () => page.dialog.nodeChoices()}
                 ]

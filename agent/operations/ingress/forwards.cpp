@@ -4,8 +4,12 @@
 #include "agent/kube/kinds/ingress.h"
 #include "agent/operations/ingress/engine/detours.h"
 #include "agent/operations/ingress/engine/sources.h"
+#include "agent/operations/ingress/engine/trust.h"
+#include "agent/operations/ingress/forward_trust.h"
 #include "shared/base/invalid.h"
+#include "shared/base/string_utils.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/outside_services.h"
 #include "shared/formats/kube/status.h"
 
 #include <QHostAddress>
@@ -99,14 +103,33 @@ QJsonObject usersSecret(const kube::Object &ingress, const QByteArray &users)
 
 using KindAndObject = std::pair<kube::Kind, QJsonObject>;
 
-QList<KindAndObject>
-forwardBackend(const kube::Object &ingress, const QUrl &target, const QStringList &via)
+/// Takes the two options that are stored on the Service. Those of a target with TLS stay.
+TrustOptions
+takeTrustOptions(routes::Declaration &options, const kube::State &state, const kube::Key &key)
+{
+    const kube::ObjectPtr ingress = state.find(key);
+    const kube::ObjectPtr service = state.find({kube::Kind::Service, key.ns, key.name});
+    const bool hadTls = ingress && service && kube::usesTlsToBackend(ingress->json);
+    const auto take = [&](const QString &annotation) {
+        const QString name = annotation.section(u'/', 1);
+        if (options.contains(name))
+            return options.take(name);
+        return hadTls ? kube::annotationOf(service->json, annotation) : QString();
+    };
+    return {take(kube::kBackendCaAnnotation), take(kube::kBackendNameAnnotation)};
+}
+
+QList<KindAndObject> forwardBackend(
+    const kube::Object &ingress, const QUrl &target, const QStringList &via,
+    const TrustOptions &trust)
 {
     const QJsonObject metadata = metadataOwnedBy(ingress);
     const QJsonArray ports{QJsonObject{{"name", "web"}, {"port", target.port()}}};
     QJsonObject service{{"apiVersion", "v1"}, {"kind", "Service"}, {"metadata", metadata}};
     service["spec"] = QJsonObject{{"clusterIP", "None"}, {"ports", ports}};
     kube::setEntry(service, "metadata.annotations", kViaAnnotation, via.join(u','));
+    kube::setEntry(service, "metadata.annotations", kube::kBackendCaAnnotation, trust.ca);
+    kube::setEntry(service, "metadata.annotations", kube::kBackendNameAnnotation, trust.name);
     QJsonObject slice{
         {"apiVersion", "discovery.k8s.io/v1"},
         {"kind", "EndpointSlice"},
@@ -136,6 +159,12 @@ Task<> setForward(kube::Context context, control::NodeLookup nodes, api::Ingress
     }
     const kube::Key key = forwardKey(host);
     const QString secret = key.name + "-users";
+    Result<TrustOptions> trust = takeTrustOptions(request.options, context.state(), key);
+    const QString protocol = request.options.value("backend-protocol", target->scheme());
+    if (matchesWhole(protocol, kube::kTlsProtocols))
+        trust = co_await settleTrust(*target, host, *trust);
+    QD_CO_TRY(trust);
+    QD_CO_TRY(parseTrust(trust->ca, trust->name));
     const kube::ObjectPtr old = context.state().find(key);
     QD_CO_TRY_ASSIGN(
         changes, optionChanges(old ? old->json : QJsonObject(), request.options, secret));
@@ -155,7 +184,8 @@ Task<> setForward(kube::Context context, control::NodeLookup nodes, api::Ingress
     auto patching = context.api.patch(
         key, kube::PatchType::Merge, changes->patch, {.manager = "ingress-options"});
     QD_CO_TRY(co_await patching);
-    const QList<KindAndObject> backend = forwardBackend(*written->object, *target, request.via);
+    const QList<KindAndObject> backend =
+        forwardBackend(*written->object, *target, request.via, *trust);
     for (const KindAndObject &part : backend)
         QD_CO_TRY(co_await apply(part.first, part.second));
     co_return {};

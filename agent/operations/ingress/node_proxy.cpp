@@ -14,6 +14,7 @@
 #include "shared/protocol/upgrade/migration.h"
 
 #include <QFile>
+#include <QSslConfiguration>
 
 namespace qd::ingress {
 namespace {
@@ -23,6 +24,12 @@ using NodeState = IngressNode::State;
 constexpr int kApplyDelayMs = 10;
 constexpr int kProbeIntervalMs = 2'000;
 constexpr std::chrono::seconds kServerProbeInterval{1};
+
+QList<QSslCertificate> nodeCas()
+{
+    static const QList<QSslCertificate> cas = QSslConfiguration::systemCaCertificates();
+    return cas;
+}
 
 } // namespace
 
@@ -165,7 +172,7 @@ Result<NodeProxy::Desired> NodeProxy::readDesired()
         remoteServersOf(*table, m_context.view.state(), m_context.kubernetes.nodeName);
     const NodeNetwork network{
         servesIpv6(table->ipv6), m_lostServers, m_gateway ? m_gateway->detours() : Detours(),
-        m_context.kubernetes.nodeName};
+        m_context.kubernetes.nodeName, nodeCas};
     QD_TRY_ASSIGN(
         configuration,
         render(*table, pems, m_context.view.state(), m_haproxy.bindIp(), m_holds, network));

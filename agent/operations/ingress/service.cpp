@@ -95,7 +95,7 @@ Task<> VoterService::forward(api::IngressForward request)
 
     const kube::Key key = forwardKey(request.host.toLower());
     const deploy::RouteQuery query{key.ns, {key.name}};
-    for (const QDeadlineTimer deadline(kEnableWait);;) {
+    for (const QDeadlineTimer deadline(deploy::kRouteWaitMs);;) {
         QD_CO_TRY_ASSIGN(faults, co_await m_routeCheck.faultsOf(query));
         if (faults->unprotected.isEmpty())
             co_return {};

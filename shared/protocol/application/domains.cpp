@@ -60,6 +60,113 @@ Result<Backend> backendOf(const Definition &definition, const Domain &domain)
     return found.first();
 }
 
+/// Sets the options on an Ingress, over those that it has. Returns the Secret of their users, if
+/// any.
+Result<Objects> addOptions(QJsonObject &ingress, routes::Declaration options, const QString &name)
+{
+    routes::Declaration merged;
+    for (const QString &option : routes::optionNames()) {
+        const QString own = annotationOf(ingress, routes::kAnnotationPrefix + option);
+        if (!own.isEmpty())
+            merged[option] = own;
+    }
+    merged.insert(options);
+    QD_TRY_ASSIGN(parsed, routes::parseOptions(merged));
+    QD_TRY(require(
+        !options.contains("auth-secret") || parsed->users.isEmpty(),
+        "Use either a password or auth-secret"));
+
+    Objects objects;
+    if (const QByteArray users = routes::moveUsersToSecret(options, name + "-users");
+        !users.isEmpty())
+        objects +=
+            objectOf("Secret", name + "-users", {{routes::kUsersKey, QString(users.toBase64())}});
+    for (const auto &[option, value] : options.asKeyValueRange())
+        setEntry(ingress, "metadata.annotations", routes::kAnnotationPrefix + option, value);
+    return objects;
+}
+
+/// The rules of an Ingress that are for this host, or those that are not.
+QJsonArray rulesOfHost(const QJsonObject &object, const QString &host, bool isForHost = true)
+{
+    QJsonArray rules;
+    for (const QJsonObject &rule : objectsAt(object, "spec.rules")) {
+        if (stringAt(object, "kind") == u"Ingress" && (rule["host"] == host) == isForHost)
+            rules += rule;
+    }
+    return rules;
+}
+
+/// Whether the source has the routes of this domain, as from Traefik's labels. A domain that names
+/// a service is a route of its own if those leave the path / free.
+bool isServedBySource(const Definition &definition, const Domain &domain)
+{
+    for (const QJsonObject &object : definition.objects) {
+        for (const auto &rule : rulesOfHost(object, domain.host)) {
+            for (const QJsonObject &path : objectsAt(rule.toObject(), "http.paths")) {
+                if (domain.service.isEmpty() || path["path"].toString("/") == u"/")
+                    return true;
+            }
+        }
+    }
+    return false;
+}
+
+/// A setting cannot move a route of the source, so it must not name another service or port.
+Result<void> checkSameBackend(const Definition &definition, const Domain &domain)
+{
+    if (domain.service.isEmpty())
+        return {};
+    QStringList routed;
+    for (const QJsonObject &object : definition.objects) {
+        for (const auto &rule : rulesOfHost(object, domain.host)) {
+            for (const QJsonObject &path : objectsAt(rule.toObject(), "http.paths"))
+                routed += "Service/" + stringAt(path, "backend.service.name");
+        }
+    }
+    QD_TRY_ASSIGN(wanted, backendOf(definition, domain));
+    const auto leadsThere = [&](const QJsonObject &service) {
+        return routed.contains(deploy::nameOf(service)) &&
+               objectAt(service, "spec.selector") == wanted->selector &&
+               std::ranges::any_of(objectsAt(service, "spec.ports"), [&](const QJsonObject &port) {
+                   return port["targetPort"].toInt(port["port"].toInt()) == wanted->port;
+               });
+    };
+    return require(
+        std::ranges::any_of(definition.objects, leadsThere),
+        "The source routes it to another service or port; change it there");
+}
+
+/// Gives the source's routes of the host the domain's options, and HTTPS. Returns further objects.
+Result<Objects> amendRoutes(Objects &objects, const Definition &definition, const Domain &domain)
+{
+    QD_TRY(checkSameBackend(definition, domain));
+    const QString name = definition.routes.value(domain.host);
+    Objects added;
+    Objects secrets;
+    for (QJsonObject &object : objects) {
+        const QJsonArray own = rulesOfHost(object, domain.host);
+        if (own.isEmpty())
+            continue;
+        // Options apply to a whole Ingress, so its other hosts keep the original.
+        QJsonObject *ingress = &object;
+        if (const QJsonArray others = rulesOfHost(object, domain.host, false); !others.isEmpty()) {
+            ingress = &added.emplace_back(object);
+            setAt(object, "spec.rules", others);
+            setAt(*ingress, "spec.rules", own);
+            const QString suffix = u'-' + sha256Hex(domain.host.toUtf8()).left(6);
+            setAt(*ingress, "metadata.name", QString(stringAt(object, "metadata.name") + suffix));
+        }
+        if (arrayAt(*ingress, "spec.tls").isEmpty()) {
+            const QJsonObject tls{{"hosts", QJsonArray{domain.host}}, {"secretName", name}};
+            setAt(*ingress, "spec.tls", QJsonArray{tls});
+        }
+        QD_TRY_ASSIGN(secret, addOptions(*ingress, domain.options, name));
+        secrets = *secret; // the same for each
+    }
+    return added + secrets;
+}
+
 Result<Objects> routeObjects(const Definition &definition, const Domain &domain)
 {
     using Map = QJsonObject;
@@ -76,18 +183,8 @@ Result<Objects> routeObjects(const Definition &definition, const Domain &domain)
     const Map tls{{"hosts", QJsonArray{domain.host}}, {"secretName", name}};
     Map ingress =
         objectOf("Ingress", name, {{"rules", QJsonArray{rule}}, {"tls", QJsonArray{tls}}});
-    QD_TRY_ASSIGN(parsed, routes::parseOptions(domain.options));
-    QD_TRY(require(
-        parsed->secret.isEmpty() || parsed->users.isEmpty(),
-        "Use either a password or auth-secret"));
-    Objects objects;
-    routes::Declaration options = domain.options;
-    if (const QByteArray users = routes::moveUsersToSecret(options, name + "-users");
-        !users.isEmpty())
-        objects +=
-            objectOf("Secret", name + "-users", {{routes::kUsersKey, QString(users.toBase64())}});
-    for (const auto &[option, value] : options.asKeyValueRange())
-        setEntry(ingress, "metadata.annotations", routes::kAnnotationPrefix + option, value);
+    QD_TRY_ASSIGN(secret, addOptions(ingress, domain.options, name));
+    Objects objects = *secret;
     const QJsonArray ports{Map{{"port", backend->port}}};
     return objects << objectOf("Service", name, {{"selector", backend->selector}, {"ports", ports}})
                    << ingress;
@@ -218,7 +315,7 @@ void renameService(Domain &domain, const StringMap &renames)
 
 bool isRoutable(const Definition &definition, const Domain &domain)
 {
-    return backendOf(definition, domain).has_value();
+    return isServedBySource(definition, domain) || backendOf(definition, domain).has_value();
 }
 
 void settleDomains(Definition &definition)
@@ -227,7 +324,8 @@ void settleDomains(Definition &definition)
     for (Domain &domain : definition.settings.domains) {
         const auto [service, port] = serviceAndPortOf(domain);
         const auto backend = backendOf(definition, domain);
-        if (backend && service.isEmpty() && definition.source.kind == u"compose")
+        if (backend && service.isEmpty() && definition.source.kind == u"compose" &&
+            !isServedBySource(definition, domain))
             domain.service = backend->service + (port.isEmpty() ? "" : ":") + port;
     }
     const QList<Domain> domains = domainsOf(definition).mid(0, kMaxDomains);
@@ -254,7 +352,9 @@ Result<QStringList> addDomains(Objects &objects, const Definition &definition)
     }
     QStringList warnings;
     for (const Domain &domain : domains) {
-        const auto route = routeObjects(definition, domain);
+        const auto route = isServedBySource(definition, domain)
+                               ? amendRoutes(objects, definition, domain)
+                               : routeObjects(definition, domain);
         if (!route)
             return fail(route.error().during(domain.host).with("domain", domain.host));
         objects += *route;

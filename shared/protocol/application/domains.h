@@ -17,11 +17,12 @@ void setDomain(Definition &definition, const Domain &given);
 Result<void> removeDomain(Definition &definition, const QString &host);
 /// `renames` has the new names of services by their old ones.
 void renameService(Domain &domain, const StringMap &renames);
-/// Whether the source has exactly one port to which the domain could lead.
+/// Whether the source serves the domain, or has exactly one port to which it could lead.
 bool isRoutable(const Definition &definition, const Domain &domain);
 /// Names the objects of new domains, and the service of those that had only one to choose from.
 void settleDomains(Definition &definition);
-/// Adds an Ingress with TLS for each domain whose service is deployed. Returns warnings.
+/// Adds an Ingress with TLS for each domain whose service is deployed, or amends those that the
+/// source has for its host. Returns warnings.
 Result<QStringList> addDomains(Objects &objects, const Definition &definition);
 
 } // namespace qd::definition

@@ -7,9 +7,6 @@
 namespace qd::deploy {
 namespace {
 
-/// From the time at which the pods are ready.
-constexpr qint64 kRouteWaitMs = 30'000;
-
 bool changesSpec(const Change &change)
 {
     return isWrite(change) && change.before["spec"] != change.after["spec"];

@@ -7,6 +7,8 @@
 /// The end of a deployment's verification: its domains are served as it has asked.
 namespace qd::deploy {
 
+/// From the time at which the pods are ready.
+inline constexpr qint64 kRouteWaitMs = 30'000;
 /// A node has not confirmed a restriction. A rollback would take that from the other nodes too.
 inline const QString kUnprotected = QStringLiteral("deploy.unprotected");
 

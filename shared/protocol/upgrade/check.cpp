@@ -4,6 +4,7 @@
 #include "shared/formats/kube/confined_users.h"
 #include "shared/formats/kube/isolation.h"
 #include "shared/formats/kube/node_role.h"
+#include "shared/formats/kube/outside_services.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/published_ports.h"
 #include "shared/formats/kube/restricted_ports.h"
@@ -11,6 +12,7 @@
 #include "shared/protocol/upgrade/migration.h"
 #include "shared/protocol/upgrade/units.h"
 
+#include <QUrl>
 #include <algorithm>
 
 namespace qd::upgrade {
@@ -225,9 +227,50 @@ Findings checkRestrictedPorts(const Objects &objects)
     return found;
 }
 
+/// The Services that the ingress reaches over TLS for this Ingress, as in findingNameOf().
+QStringList tlsServicesOf(const QJsonObject &ingress)
+{
+    const QString ns = kube::stringAt(ingress, "metadata.namespace");
+    Objects backends(1, kube::objectAt(ingress, "spec.defaultBackend"));
+    for (const QJsonObject &rule : kube::objectsAt(ingress, "spec.rules")) {
+        for (const QJsonObject &path : kube::objectsAt(rule, "http.paths"))
+            backends += kube::objectAt(path, "backend");
+    }
+    QStringList names;
+    for (const QJsonObject &backend : kube::usesTlsToBackend(ingress) ? backends : Objects())
+        names += "Service/" + ns + u'/' + kube::stringAt(backend, "service.name");
+    for (const char *key : {"quarterdeck/auth-url", "nginx.ingress.kubernetes.io/auth-url"}) {
+        const QUrl verifier(kube::annotationOf(ingress, key));
+        const QStringList labels = verifier.host().split(u'.');
+        if (verifier.scheme() == u"https")
+            names += "Service/" + labels.value(1, ns) + u'/' + labels.first();
+    }
+    return names;
+}
+
+Findings checkOutsideCertificates(const Objects &objects)
+{
+    QStringList used;
+    for (const QJsonObject &ingress : ofKind(objects, u"Ingress"))
+        used += tlsServicesOf(ingress);
+    Findings found;
+    for (const QJsonObject &service : ofKind(objects, u"Service")) {
+        if (used.contains(findingNameOf(service)) && kube::lacksBackendTrust(service))
+            found +=
+                {"backend-certificate", findingNameOf(service),
+                 kube::isForwardService(service)
+                     ? "Its certificate stays unverified, until you forward the domain again with "
+                       "--option backend-ca="
+                     : "Its routes will respond with 503, because its certificate is not verified",
+                 "Annotate it with " + kube::kBackendCaAnnotation + " or " +
+                     kube::kBackendNameAnnotation};
+    }
+    return found;
+}
+
 Findings checkPortsAndRoutes(const History &history, const Objects &objects)
 {
-    Findings found = checkRestrictedPorts(objects);
+    Findings found = checkRestrictedPorts(objects) + checkOutsideCertificates(objects);
     if (history.lacked(Rule::PublishedPorts)) {
         for (const QJsonObject &service : ofKind(objects, u"Service"))
             found += checkService(service);

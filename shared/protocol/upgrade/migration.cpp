@@ -3,6 +3,7 @@
 
 #include "shared/formats/kube/load_balancer.h"
 #include "shared/formats/kube/node_role.h"
+#include "shared/formats/kube/outside_services.h"
 #include "shared/formats/kube/published_ports.h"
 #include "shared/protocol/upgrade/applications.h"
 
@@ -62,6 +63,8 @@ QJsonObject migrated(const History &history, QJsonObject object)
         keepFileModes(object);
     else if (kind == u"Node" && lacksControlPlaneLabel(object))
         kube::setEntry(object, "metadata.labels", kube::kControlPlaneLabel, "true");
+    if (kind == u"Service" && kube::isForwardService(object) && kube::lacksBackendTrust(object))
+        annotateIfAbsent(object, kube::kBackendCaAnnotation, kube::kUnverified);
     migrateApplicationObject(history, object);
     return object;
 }

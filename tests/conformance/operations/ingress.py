@@ -75,7 +75,9 @@ class Ingress(IngressCase):
 
     @classmethod
     def expose(cls, name, port):
-        cls.api.create(manifest("Service", name, spec={"ports": [{"port": 80}]}))
+        outside = manifest("Service", name, spec={"ports": [{"port": 80}]})
+        outside["metadata"]["annotations"] = {"quarterdeck/backend-ca": "none"}
+        cls.api.create(outside)
         cls.api.create(manifest("EndpointSlice", name, {"kubernetes.io/service-name": name}, addressType="IPv4",
                                 ports=[{"name": "", "port": port}], endpoints=[{"addresses": [cls.ips[0]]}]))
 

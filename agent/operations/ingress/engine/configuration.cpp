@@ -263,10 +263,27 @@ QString backendSection(
     return lines.join("\n  ") + u'\n';
 }
 
-QString serverOptions(const Backend &backend)
+/// Empty if the certificate is not verified.
+Result<QString>
+verifyOptions(Configuration &configuration, const Trust &trust, const NodeNetwork &network)
+{
+    if (!trust.verifies())
+        return QString();
+    const bool usesSystem = trust.pinned.isEmpty() && network.systemCas;
+    QString pem;
+    for (const QSslCertificate &certificate : usesSystem ? network.systemCas() : trust.pinned)
+        pem += certificate.toPem();
+    if (pem.isEmpty())
+        return fail(code::notFound, "The node has no CAs; install ca-certificates");
+    return " ssl verify required ca-file " + addFile(configuration, pem) +
+           (trust.name.isEmpty() ? "" : QString(" sni str(%1) verifyhost %1").arg(trust.name));
+}
+
+QString serverOptions(const Backend &backend, const QString &verification)
 {
     if (backend.protocol == u"https")
-        return backend.http2.value_or(false) ? " ssl verify none alpn h2" : " ssl verify none";
+        return (verification.isEmpty() ? " ssl verify none" : verification) +
+               (backend.http2.value_or(false) ? " alpn h2" : "");
     return backend.protocol == u"h2c" ? " proto h2" : "";
 }
 
@@ -313,13 +330,20 @@ QString detourServers(
     return lines;
 }
 
-/// Returns the lines of its detours.
+/// Returns the lines that it adds to the backend's section.
 QString addPool(
     Configuration &configuration, const QString &name, const QString &host, const Backend &backend,
     const kube::State &state, const NodeNetwork &network)
 {
     Configuration::Pool &pool = configuration.pools[name];
-    pool.options = serverOptions(backend);
+    const auto verification = trustOf(backend, state).and_then([&](const Trust &trust) {
+        return verifyOptions(configuration, trust, network);
+    });
+    if (!verification) { // it gets no servers
+        configuration.unreachable.insert(host, verification.error().text());
+        return {};
+    }
+    pool.options = serverOptions(backend, *verification);
     const kube::Key service{kube::Kind::Service, backend.ns, backend.service};
     // A backend without ready endpoints has no local ones; serversOf() gives the reason.
     for (const kube::ReadyEndpoint &each : kube::readyEndpoints(state, service, backend.port)
@@ -327,7 +351,8 @@ QString addPool(
         if (!each.node.isEmpty() && each.node == network.nodeName)
             pool.local += each.address + u':' + QString::number(each.port);
     }
-    QString lines;
+    // A running server keeps its options, so these must be in the section, which causes a reload.
+    QString lines = verification->isEmpty() ? QString() : "  #" + *verification + u'\n';
     for (const QString &server : serversOf(backend, state).value_or(QStringList())) {
         const auto detour = network.detours.gateways.find({service, server});
         if (detour == network.detours.gateways.end())

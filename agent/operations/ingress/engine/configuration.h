@@ -4,6 +4,7 @@
 #include "agent/kube/core/state.h"
 #include "agent/operations/ingress/engine/detours.h"
 #include "agent/operations/ingress/engine/holding.h"
+#include "agent/operations/ingress/engine/trust.h"
 
 /// HAProxy's files and commands. All paths are relative to its working directory.
 namespace qd::ingress {
@@ -39,6 +40,7 @@ struct NodeNetwork {
     QSet<QString> lostServers = {};
     Detours detours = {};
     QString nodeName = {};
+    std::function<QList<QSslCertificate>()> systemCas = {}; ///< called only if they are needed
 };
 
 /// Hosts, paths and URLs go only into data files. A certificate that `pems` lacks is left out.

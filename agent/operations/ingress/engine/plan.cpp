@@ -4,6 +4,7 @@
 #include "agent/kube/core/service_endpoints.h"
 #include "agent/operations/ingress/engine/logins.h"
 #include "agent/operations/ingress/engine/shares.h"
+#include "agent/operations/ingress/engine/trust.h"
 #include "agent/store/raft/check.h"
 #include "shared/base/invalid.h"
 #include "shared/base/visible.h"
@@ -357,6 +358,7 @@ void attachCertificates(Plan &plan, const QList<certificates::Demand> &demands, 
 
 Result<QStringList> serversOf(const Backend &backend, const kube::State &state)
 {
+    QD_TRY(trustOf(backend, state));
     QStringList servers = backend.addresses;
     if (backend.isPodPort) {
         servers = podServers(backend, state);
