@@ -57,6 +57,23 @@ inline QStringList borrowedClaimsOf(const QJsonObject &pod)
     return names;
 }
 
+/// The own claims of services that the pod or template writes, although no mount shows that. Only a
+/// pod shows the claim for an image's VOLUME.
+inline QStringList writtenOwnClaimsOf(const QJsonObject &pod)
+{
+    const QJsonObject options = optionsOf(pod);
+    QStringList names;
+    if (const QJsonObject own = ownVolumeOf(pod); !own.isEmpty())
+        names += stringAt(own, "persistentVolumeClaim.claimName");
+    else if (options.contains(kAnonymousVolumes))
+        names += ownClaimPrefix(pod) + u'0';
+    for (const QJsonObject &lender : objectsAt(options, kVolumesFrom)) {
+        if (!boolAt(lender, "readOnly"))
+            names += stringAt(lender, "service") + ".volumes-0";
+    }
+    return names;
+}
+
 /// How long the container may take after its stop signal.
 inline qint64 stopSecondsOf(const QJsonObject &pod, qint64 graceSeconds)
 {

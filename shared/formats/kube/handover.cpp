@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/formats/kube/handover.h"
 
-#include "shared/formats/kube/compose_options.h"
+#include "shared/formats/kube/compose_runtime.h"
 
 namespace qd::kube {
 namespace {
@@ -55,6 +55,8 @@ QString obstacleToOverlap(const QJsonObject &pod)
 {
     if (boolAt(pod, "spec.hostNetwork"))
         return "it uses the node's network";
+    if (const QStringList claims = composepod::writtenOwnClaimsOf(pod); !claims.isEmpty())
+        return "it has data in the volume " + claims.first();
     for (const QJsonObject &container :
          objectsAt(pod, "spec.initContainers") + objectsAt(pod, "spec.containers")) {
         for (const QJsonObject &volume : objectsAt(pod, "spec.volumes")) {

@@ -2,7 +2,7 @@
 #include "shared/protocol/deployment/plan.h"
 
 #include "shared/base/string_utils.h"
-#include "shared/formats/kube/compose_pod.h"
+#include "shared/formats/kube/compose_runtime.h"
 #include "shared/formats/kube/image_pins.h"
 
 namespace qd::deploy {
@@ -62,7 +62,7 @@ QStringList writtenDataOf(const QJsonObject &object)
                 stringAt(volume, "persistentVolumeClaim.claimName") + path;
     }
 
-    QStringList data;
+    QStringList data = kube::composepod::writtenOwnClaimsOf(pod);
     for (const QJsonObject &container : containersOf(pod)) {
         for (const QJsonObject &mount : kube::objectsAt(container, "volumeMounts")) {
             const QString source = sources.value(stringAt(mount, "name"));

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/app_orders/catalogue.h"
 #include "console/client/compose/host.h"
+#include "shared/formats/kube/handover.h"
 #include "shared/formats/kube/json.h"
+#include "shared/protocol/deployment/plan.h"
 #include "tests/support/compose_files.h"
 #include "tests/support/proof.h"
 
@@ -328,6 +330,24 @@ private Q_SLOTS:
         const QString earlier = outcomeOn({{{"shop", "a-data"}}}, file);
         expectParts(earlier, {"!anonymousVolumes", "!b-data"});
         QCOMPARE(earlier.count("mountPath:/data,name:a-data"), 2);
+    }
+
+    void aVolumeWithoutAMountHasOnlyOneWriter()
+    {
+        const auto project = test::convertTree(
+            {{"compose.yaml", "services:\n  a: {image: i, volumes: [/data]}\n"
+                              "  b: {image: i, volumes_from: [a]}\n"
+                              "  c: {image: i, volumes_from: ['a:ro']}"}},
+            {.transfers = true, .host = std::make_shared<Host>()});
+        QStringList written;
+        for (const QJsonObject &object : project.value().objects) {
+            if (object["kind"] != "Deployment")
+                continue;
+            written += deploy::writtenDataOf(object).join(u' ');
+            QCOMPARE(
+                kube::obstacleToOverlap(deploy::podOf(object)).isEmpty(), written.last().isEmpty());
+        }
+        QCOMPARE(written, (QStringList{"a.volumes-0", "a.volumes-0", ""}));
     }
 
     void volumesFromYieldsToLaterAndOwnMounts()
