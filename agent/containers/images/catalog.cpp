@@ -77,6 +77,25 @@ Task<> Catalog::confirm()
     co_return co_await refresh();
 }
 
+Task<QSet<QString>> Catalog::deployedDigests() const
+{
+    if (!m_deployed)
+        co_return QSet<QString>();
+    co_return co_await m_deployed();
+}
+
+Task<> Catalog::dropUndeployed()
+{
+    if (m_record.replaced.isEmpty())
+        co_return {};
+    QD_CO_TRY_ASSIGN(deployed, co_await deployedDigests());
+    auto dropping = edit([&deployed](CatalogRecord &catalog) {
+        catalog.keepReplaced(*deployed);
+        return Result<void>();
+    });
+    co_return co_await dropping;
+}
+
 Task<> Catalog::edit(std::function<Result<void>(CatalogRecord &)> change)
 {
     const auto compute = [change = std::move(change)](const QByteArray &value) {

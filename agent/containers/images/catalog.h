@@ -21,6 +21,8 @@ public:
     void start() { m_mirror.start(); }
 
     const QList<ImportedImage> &images() const { return m_record.images; }
+    /// With those that have lost their names, and that workloads still need.
+    QList<ImportedImage> keptImages() const { return m_record.images + m_record.replaced; }
     std::optional<ImportedImage> find(const QString &name) const { return m_record.find(name); }
     bool isLoaded() const { return m_isLoaded; }
     /// Waits for the first listing. Fails if the stored catalog cannot be decoded.
@@ -31,6 +33,15 @@ public:
     /// so nothing may be deleted for being absent from it.
     Task<> confirm();
     Task<> edit(std::function<Result<void>(CatalogRecord &)> change);
+    /// See ImageService.
+    void setDeployedDigests(std::function<Task<QSet<QString>>()> list)
+    {
+        m_deployed = std::move(list);
+    }
+    /// Empty until that is set.
+    Task<QSet<QString>> deployedDigests() const;
+    /// Drops the replaced images that no workload needs any more.
+    Task<> dropUndeployed();
 
 Q_SIGNALS:
     void changed();
@@ -46,6 +57,7 @@ private:
     quint64 m_index = 0;
     bool m_isLoaded = false;
     bool m_isConfirmed = false;
+    std::function<Task<QSet<QString>>()> m_deployed;
     Notifier m_firstListing;
     store::Mirror m_mirror;
 };

@@ -42,6 +42,7 @@ public:
     Private(const control::FeatureContext &context, DockerImages *docker);
 
     NativeLibrary &native() { return m_native; }
+    Catalog &catalog() { return m_catalog; }
     ImageStore &files() { return m_store; }
     DockerSync *dockerSync() { return m_dockerSync ? &*m_dockerSync : nullptr; }
     void addRktImages(RktImages &rkt);
@@ -329,6 +330,7 @@ Task<QString> ImageService::Private::removeFromCatalog(api::ImageRemove request)
             "it is imported, so it can only be removed from all nodes and both runtimes");
     auto edit = m_catalog.edit([&wanted](CatalogRecord &catalog) {
         catalog.remove(wanted.name);
+        catalog.replaced.removeIf([&](const auto &image) { return image.name == wanted.name; });
         return Result<void>();
     });
     QD_CO_TRY(co_await edit);
@@ -488,6 +490,8 @@ Task<ImageListing> ImageService::Private::prune(api::ImagePrune request)
     }
     if (!isWhole || !m_obsolete)
         co_return listing;
+    if (const auto dropped = co_await m_catalog.dropUndeployed(); !dropped)
+        listing.warnings += dropped.error().during("Replaced images stay").text();
     const auto built = co_await removeObsolete(before->rows);
     listing.items += built ? built->items : QList<Image>();
     listing.warnings += built ? built->warnings : QStringList(built.error().text());
@@ -500,6 +504,11 @@ ImageService::ImageService(const control::FeatureContext &context, DockerImages 
 }
 
 ImageService::~ImageService() = default;
+
+void ImageService::setDeployedDigests(DeployedDigests list)
+{
+    d->catalog().setDeployedDigests(std::move(list));
+}
 
 void ImageService::setObsoleteFilter(ObsoleteFilter filter)
 {
@@ -522,16 +531,10 @@ Task<api::PinReply> ImageService::resolve(api::PinRequest request)
     return d->native().resolve(std::move(request));
 }
 
-Task<QString> ImageService::replacementOf(QString name, QString pin)
-{
-    return d->native().replacementOf(std::move(name), std::move(pin));
-}
-
-Result<UnpackedImage> ImageService::findUnpacked(const QString &digest, const QString &name)
+Result<UnpackedImage> ImageService::findUnpacked(const QString &digest)
 {
     ImageStore &files = d->files();
-    if (!files.roots().contains(digest) ||
-        (!name.isEmpty() && !d->native().isVersionOf(name, digest)))
+    if (!files.roots().contains(digest))
         return fail(code::notFound, QStringLiteral("The image %1 is not on this node").arg(digest));
     QD_TRY_ASSIGN(config, files.configOf(digest));
     return UnpackedImage{digest, files.rootDirectory(digest), config->config};

@@ -23,12 +23,8 @@ public:
     prepareWith(QString name, PullPolicy policy, RegistryAuths auths, QString pin = QString());
     /// Gets an image for a deployment, and tells its pin.
     Task<api::PinReply> resolve(api::PinRequest request);
-    /// The pin of the image that a user has pulled on this node after `pin` was deployed; empty if
-    /// there is none.
-    Task<QString> replacementOf(QString name, QString pin);
-    /// The image with this digest, if it is on this node. It needs no store. With `name`, it must
-    /// have come from that name's repository.
-    Result<UnpackedImage> findUnpacked(const QString &digest, const QString &name = {});
+    /// The image with this digest, if it is on this node. It needs no store.
+    Result<UnpackedImage> findUnpacked(const QString &digest);
     /// Lets Docker finish its start with the images that it has, although the catalog is unknown.
     void proceedWithoutCatalog();
     /// Removes the pulled images that no container uses. False if there were none.
@@ -38,6 +34,10 @@ public:
     /// Selects the imported images that `image prune` removes. Without it, all are kept.
     using ObsoleteFilter = std::function<Task<QStringList>(QList<api::ImportedImage>)>;
     void setObsoleteFilter(ObsoleteFilter filter);
+    /// Lists the images that the cluster's workloads are pinned to, by the digests of their
+    /// configurations. Those stay in the cluster when their names are imported again.
+    using DeployedDigests = std::function<Task<QSet<QString>>()>;
+    void setDeployedDigests(DeployedDigests list);
     void setUsage(std::function<QMap<QString, int>()> usage) override;
     void usageChanged() override;
     /// Also lists and removes these images. They must outlive this object.

@@ -158,9 +158,11 @@ Task<> Importer::replicate(Job *job)
 Task<> Importer::publish(Job *job)
 {
     job->transfer->report("Publishing");
-    auto edit = m_catalog.edit([job](CatalogRecord &catalog) -> Result<void> {
+    QD_CO_TRY_ASSIGN(deployed, co_await m_catalog.deployedDigests());
+    auto edit = m_catalog.edit([job, &deployed](CatalogRecord &catalog) -> Result<void> {
         for (const ImportedImage &image : std::as_const(job->images))
             catalog.put(image);
+        catalog.keepReplaced(*deployed);
         if (catalog.images.size() > kMaxImportedNames)
             return fail(code::limit, "a cluster holds at most 500 imported names; remove some");
         return {};

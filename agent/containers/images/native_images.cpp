@@ -130,11 +130,13 @@ Task<QString> NativeLibrary::pull(Reference reference, RegistryAuths auths)
     if (image) {
         noteOrigins();
         QList<PulledImage> &pulled = m_store.record().pulled;
-        // A pod that has followed a user's pull must not return to its older pin.
-        image->replaces = findPulled(name).value_or(PulledImage()).replaces;
+        const PulledImage earlier = findPulled(name).value_or(PulledImage());
+        image->replaces = earlier.replaces; // for the next deployment; see replacementOf()
         pulled.removeIf([&name](const PulledImage &each) { return each.name == name; });
         image->usedSeconds = nowSeconds();
         pulled.append(*image);
+        if (usedDigests().contains(earlier.digest))
+            keepUnderDigest(earlier);
         if (!m_evictionTimer.isActive())
             m_evictionTimer.start();
         // The image is usable even if this fails, and the next eviction pass tries again.
@@ -309,9 +311,13 @@ Task<> NativeLibrary::evict()
         event.message = QStringLiteral("Removed the unused image %1").arg(name);
         m_events.record(event);
     }
-    for (const PulledImage &image : std::as_const(m_store.record().pulled)) {
-        if (m_catalog.find(image.name)) // replaced by an import
-            names.append(image.name);
+    const QList<PulledImage> pulled = m_store.record().pulled;
+    for (const PulledImage &image : pulled) {
+        if (!m_catalog.find(image.name))
+            continue;
+        names.append(image.name); // replaced by an import
+        if (usedDigests().contains(image.digest))
+            keepUnderDigest(image);
     }
     co_return co_await forget(names);
 }
@@ -324,7 +330,12 @@ void NativeLibrary::scheduleSweep()
 
 Task<> NativeLibrary::sweep()
 {
-    const auto garbage = [this] { return m_store.unreferenced(namedDigests() | usedDigests()); };
+    const auto garbage = [this] {
+        QSet<QString> needed = namedDigests() | usedDigests();
+        for (const ImportedImage &image : m_catalog.keptImages())
+            needed << image.digest << image.manifest;
+        return m_store.unreferenced(needed);
+    };
     while (!garbage().isEmpty()) {
         const auto confirmed = co_await m_catalog.confirm();
         if (confirmed) {

@@ -30,10 +30,6 @@ public:
     Task<api::PinReply> resolve(api::PinRequest request);
     /// As obtain() with the policy Always, for a user's `image pull`. `name` is normalized.
     Task<QString> pullOnRequest(QString name);
-    /// As in ImageService.
-    Task<QString> replacementOf(QString name, QString pin);
-    /// Whether a pin, which any author of a pod can write, may select this local image for `name`.
-    bool isVersionOf(const QString &name, const QString &digest);
     /// `name` is normalized, or a digest. Gives a warning if files have to stay; code::conflict if
     /// the name does.
     Task<QString> remove(QString name, QString importedDigest);
@@ -53,6 +49,12 @@ private:
     };
 
     Task<QString> obtainPinned(QString name, QString pin, PullPolicy policy, RegistryAuths auths);
+    /// The pin of the image that a user has pulled here after `pin` was deployed; empty if none.
+    Task<QString> replacementOf(QString name, QString pin);
+    /// Whether a pin, which any author of a pod can write, may select this local image for `name`.
+    bool isVersionOf(const QString &name, const QString &digest);
+    /// For an image that has lost its tag. The caller saves the record.
+    void keepUnderDigest(PulledImage image);
     /// Adds the current names to NodeRecord::origins, where they outlast a moved tag.
     void noteOrigins();
     QString pinOf(const QString &name, const QString &digest) const;

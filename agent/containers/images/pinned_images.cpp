@@ -30,7 +30,7 @@ void NativeLibrary::noteOrigins()
             !known.split(u' ').contains(repository))
             known = (known + u' ' + repository).trimmed();
     };
-    std::ranges::for_each(m_catalog.images(), note);
+    std::ranges::for_each(m_catalog.keptImages(), note);
     std::ranges::for_each(m_store.record().pulled, note);
     origins.removeIf([this](QMap<QString, QString>::iterator each) {
         return !m_store.roots().contains(each.key());
@@ -70,6 +70,20 @@ QString NativeLibrary::pinOf(const QString &name, const QString &digest) const
     return digest;
 }
 
+/// Without a name, it would be deleted with its last container, although a restart or a rollback
+/// needs it. With one, it ages like any other.
+void NativeLibrary::keepUnderDigest(PulledImage image)
+{
+    const auto reference = parseReference(image.name);
+    if (!reference || namedDigests().contains(image.digest))
+        return;
+    image.name =
+        nameWithDigest(*reference, image.manifest.isEmpty() ? image.digest : image.manifest);
+    image.usedSeconds = nowSeconds();
+    m_store.record().pulled.append(image);
+    m_evictionTimer.start();
+}
+
 Task<QString>
 NativeLibrary::obtainPinned(QString name, QString pin, PullPolicy policy, RegistryAuths auths)
 {
@@ -81,12 +95,18 @@ NativeLibrary::obtainPinned(QString name, QString pin, PullPolicy policy, Regist
         co_return co_await obtain(name, policy, auths);
     if (const QString manifest = pin.section(u' ', 1); isDigest(manifest))
         co_return co_await obtain(nameWithDigest(*reference, manifest), policy, auths);
+    QD_CO_TRY(co_await m_catalog.loaded());
+    for (const ImportedImage &image : m_catalog.keptImages()) {
+        if (image.name == reference->shortName() && image.digest == digest)
+            co_return co_await unpackImported(image);
+    }
     const PullPolicy renewal = policy == PullPolicy::Never ? policy : PullPolicy::Always;
     QD_CO_TRY_ASSIGN(current, co_await obtain(name, renewal, auths));
     if (*current != digest)
         co_return fail(
             code::notFound,
-            "The image that " + name + " was when it was deployed is no longer available");
+            "The image that " + name +
+                " was when it was deployed is no longer available. Deploy again to use today's");
     co_return digest;
 }
 
@@ -174,15 +194,8 @@ Task<api::PinReply> NativeLibrary::resolve(api::PinRequest request)
     }
     QD_CO_TRY(digest);
     touch(*digest);
-    // Without a name, it would be deleted with its last container. With one, it ages like any
-    // other.
     if (isVersionOf(name, old) && !namedDigests().contains(old)) {
-        if (kept.digest != old)
-            kept = {.digest = old};
-        kept.name = nameWithDigest(*reference, kept.manifest.isEmpty() ? old : kept.manifest);
-        kept.usedSeconds = nowSeconds();
-        m_store.record().pulled.append(kept);
-        m_evictionTimer.start();
+        keepUnderDigest(kept.digest == old ? kept : PulledImage{name, old});
         Q_EMIT changed();
         QD_CO_TRY(co_await m_store.saveRecord());
     }

@@ -44,7 +44,7 @@ Task<> Replicator::fetchMissing()
     using namespace std::chrono_literals;
     for (Backoff backoff(1s, 30s);;) {
         bool isComplete = true;
-        const QList<ImportedImage> images = m_catalog.images();
+        const QList<ImportedImage> images = m_catalog.keptImages();
         for (const ImportedImage &image : images) {
             const auto fetched = co_await ensure(image);
             isComplete = isComplete && fetched;

@@ -21,26 +21,22 @@ Result<void> createToolImage(const QString &root, const QString &monitor)
     return {};
 }
 
-/// Empty if the container follows its tag. The pin of an imported image has no manifest.
-Task<QString>
-bindingPin(images::ImageService *store, QJsonObject pod, QString image, QString policy)
-{
-    const QString pin = imagePinsOf(pod).value(image).toString();
-    if (holdsImages(pod))
-        co_return pin;
-    if (!pin.contains(u' ') || policy == u"Always")
-        co_return QString();
-    QD_CO_TRY_ASSIGN(pulled, co_await store->replacementOf(image, pin));
-    if (!pulled->isEmpty())
-        co_return pulled;
-    if (restartStampOf(pod) == u"never")
-        co_return pin;
-    const api::PinRequest request{image, "Never", pin}; // the name may now be an imported one
-    const auto now = co_await store->resolve(request);
-    co_return now && !now->pin.contains(u' ') ? now->pin : pin;
-}
-
 } // namespace
+
+/// The image that the pod was deployed with, or none: another version could damage its data.
+Task<> PodWorker::pullPinned(QString container, QString image, QString pin, bool mayPull)
+{
+    const auto policy = mayPull ? images::PullPolicy::Missing : images::PullPolicy::Never;
+    const images::RegistryAuths credentials = pullCredentials(inputs());
+    const auto unpacked = co_await m_node.images.prepareWith(image, policy, credentials, pin);
+    if (!unpacked)
+        co_return fail(
+            "ErrImagePull", unpacked.error().during("Cannot get the deployed image").text());
+    record(
+        {false, "Pulled", "Using the deployed version of the image \"" + image + u'"', container});
+    m_pulled.insert(container, *unpacked);
+    co_return {};
+}
 
 Task<> PodWorker::pull(QJsonObject container)
 {
@@ -58,17 +54,11 @@ Task<> PodWorker::pull(QJsonObject container)
         co_return fail("InvalidImageName", reference.error().text());
     if ((usesCheckpoint() || m_node.autonomy.isAlone) && useSavedImage(name, image))
         co_return {};
+    if (const QString pin = imagePinsOf(inputs().pod).value(image).toString(); !pin.isEmpty())
+        co_return co_await pullPinned(name, image, pin, policy != u"Never");
+
     Result<images::UnpackedImage> unpacked = fail(code::notFound, {});
-    QD_CO_TRY_ASSIGN(binding, co_await bindingPin(&m_node.images, inputs().pod, image, policy));
-    if (!binding->isEmpty()) {
-        const auto allowed =
-            policy == u"Never" ? images::PullPolicy::Never : images::PullPolicy::Missing;
-        const images::RegistryAuths credentials = pullCredentials(inputs());
-        unpacked = co_await m_node.images.prepareWith(image, allowed, credentials, *binding);
-        if (!unpacked && unpacked.error().code == code::notFound)
-            record({true, "FailedPull", "Using the tag's image: " + unpacked.error().text(), name});
-    }
-    if (policy != u"Always" && !unpacked && unpacked.error().code == code::notFound)
+    if (policy != u"Always")
         unpacked = co_await m_node.images.prepare(image, images::PullPolicy::Never);
     if (unpacked) {
         record(
@@ -96,17 +86,6 @@ Task<> PodWorker::pull(QJsonObject container)
     if (!unpacked && useSavedImage(name, image)) {
         record({true, "FailedPull", "Using the previous image: " + unpacked.error().text(), name});
         co_return {};
-    }
-    const QString deployed = imagePinsOf(inputs().pod).value(image).toString().section(u' ', 0, 0);
-    if (!unpacked && !deployed.isEmpty()) { // a failover must not need the registry
-        auto local = m_node.images.findUnpacked(deployed, image);
-        const QString choice = local ? "Using the deployed image: " : "Using the tag's image: ";
-        if (!local && policy != u"Always")
-            local = co_await m_node.images.prepare(image, images::PullPolicy::Never);
-        if (local) {
-            record({true, "FailedPull", choice + unpacked.error().text(), name});
-            unpacked = local;
-        }
     }
     if (!unpacked)
         co_return fail("ErrImagePull", unpacked.error().text());

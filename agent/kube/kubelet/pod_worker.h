@@ -100,6 +100,7 @@ private:
     Task<> releaseSandbox(bool keepsData);
     Task<> trashEmptyDirs();
     Task<> pull(QJsonObject container);
+    Task<> pullPinned(QString container, QString image, QString pin, bool mayPull);
     Task<> start(Action action);
     Task<> fillVolumes(QString imageRoot, QList<VolumeMount> mounts, VolumeDirectories kept);
     Task<> prepareImageVolumes(QString imageRoot, Action start, ContainerPlan *plan);

@@ -7,6 +7,7 @@
 #include "agent/kube/kinds/workloads.h"
 #include "agent/operations/trash/engine/applications.h"
 #include "shared/base/string_utils.h"
+#include "shared/formats/kube/image_pins.h"
 #include "shared/protocol/deployment/claims.h"
 #include "shared/protocol/planning/history.h"
 
@@ -87,6 +88,27 @@ QSet<QString> writersOf(const DataStates &states, const QList<Revision> &history
     return ids;
 }
 
+QList<kube::Kind> kindsWithPods()
+{
+    using kube::Kind;
+    return {Kind::Deployment, Kind::DaemonSet,           Kind::Job,
+            Kind::Pod,        kube::kinds::kStatefulSet, kube::kinds::kCronJob};
+}
+
+/// See ImageService::setDeployedDigests().
+Task<QSet<QString>> deployedDigests(kube::Context kubernetes)
+{
+    QD_CO_TRY(co_await kubernetes.cache.sync());
+    QSet<QString> digests;
+    for (const kube::Kind kind : kindsWithPods()) {
+        for (const auto &[key, workload] : kubernetes.state().all(kind)) {
+            for (const QJsonValue pin : kube::imagePinsOf(deploy::podOf(workload->json)))
+                digests += pin.toString().section(u' ', 0, 0);
+        }
+    }
+    co_return digests;
+}
+
 /// Whether the application is deployed or has data, or a workload of any other names the image.
 bool needsBuild(
     const kube::State &state, const QString &ns, const QString &name, const QString &image)
@@ -99,9 +121,7 @@ bool needsBuild(
         state.find({Kind::Secret, ns, deploy::keptRecordName(name)}) ||
         std::ranges::any_of(state.inNamespace(kube::kinds::kClaim, ns), isOwn))
         return true;
-    for (const Kind kind :
-         {Kind::Deployment, Kind::DaemonSet, Kind::Job, Kind::Pod, kube::kinds::kStatefulSet,
-          kube::kinds::kCronJob}) {
+    for (const Kind kind : kindsWithPods()) {
         for (const auto &[key, workload] : state.all(kind)) {
             if (kube::toCompactJson(workload->json).contains(image.toUtf8()))
                 return true;
@@ -131,14 +151,18 @@ PastRevisions::PastRevisions(
            .delayMs = 200,
            .step = std::bind_front(&PastRevisions::decide, this)})
 {
-    if (m_context.images != nullptr)
-        m_context.images->setObsoleteFilter(std::bind_front(&PastRevisions::obsoleteBuilds, this));
+    if (m_context.images == nullptr)
+        return;
+    m_context.images->setObsoleteFilter(std::bind_front(&PastRevisions::obsoleteBuilds, this));
+    m_context.images->setDeployedDigests(std::bind_front(deployedDigests, m_context.kubernetes));
 }
 
 PastRevisions::~PastRevisions()
 {
-    if (m_context.images != nullptr)
-        m_context.images->setObsoleteFilter({});
+    if (m_context.images == nullptr)
+        return;
+    m_context.images->setObsoleteFilter({});
+    m_context.images->setDeployedDigests({});
 }
 
 Task<QStringList> PastRevisions::obsoleteBuilds(QList<api::ImportedImage> images) const

@@ -80,10 +80,7 @@ Task<> StandbyImages::prepare(QString image, Use use)
     const QJsonObject pod = use.pod ? use.pod->json : QJsonObject();
     const auto credentials = kubelet::pullCredentials({m_context.kubernetes.state(), pod, {}, {}});
     const QString pin = imagePinsOf(pod).value(image).toString();
-    auto prepared = co_await m_context.images->prepareWith(image, use.policy, credentials, pin);
-    if (!prepared && !pin.isEmpty() && prepared.error().code == code::notFound) // as the kubelet
-        prepared = co_await m_context.images->prepareWith(image, use.policy, credentials);
-    QD_CO_TRY(prepared);
+    QD_CO_TRY(co_await m_context.images->prepareWith(image, use.policy, credentials, pin));
     m_dueMs[use.versionOf(image)] = m_context.agent.clock.monotonicMs() + recheckMs;
     co_return {};
 }

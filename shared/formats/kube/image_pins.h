@@ -4,7 +4,8 @@
 #include "shared/formats/kube/json.h"
 
 /// A pin says which image a tag means for a pod. It is the digest of the image's configuration,
-/// followed by a space and that of its manifest if the registry has told it.
+/// followed by a space and that of its manifest if the registry has told it. A pod with a pin runs
+/// that image or waits, so only a deployment changes an image.
 namespace qd::kube {
 
 inline constexpr const char *kImagePinsAnnotation = "quarterdeck/images";
@@ -16,20 +17,14 @@ inline QJsonObject imagePinsOf(const QJsonObject &pod)
     return text.isEmpty() ? QJsonObject() : parseJsonObject(text.toUtf8()).value_or(QJsonObject());
 }
 
-/// Set by a rollback, to restartStampOf() at that time. It makes the pins prevail over the policy
-/// Always and over imports, until the next `rollout restart`.
+/// Set by a rollback, to restartStampOf() at that time. Without it, a node of release 0.5 prefers
+/// the policy Always and imports to the pins.
 inline constexpr const char *kImageHoldAnnotation = "quarterdeck/images-held";
 
 inline QString restartStampOf(const QJsonObject &pod)
 {
     const QString stamp = annotationOf(pod, "kubectl.kubernetes.io/restartedAt");
     return stamp.isEmpty() ? "never" : stamp;
-}
-
-inline bool holdsImages(const QJsonObject &pod)
-{
-    const QString held = annotationOf(pod, kImageHoldAnnotation);
-    return !held.isEmpty() && (restartStampOf(pod) == held || restartStampOf(pod) == u"never");
 }
 
 /// The configurations differ between architectures.

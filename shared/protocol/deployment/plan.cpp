@@ -85,6 +85,18 @@ bool sharesWrittenData(const QJsonObject &one, const QJsonObject &other)
     return std::ranges::find_first_of(own, writtenDataOf(other), overlaps) != own.end();
 }
 
+QJsonObject templateOf(const QJsonObject &workload)
+{
+    return stringAt(workload, "kind") == u"Pod" ? QJsonObject() : podOf(workload);
+}
+
+const char *templateAnnotationsPath(const QJsonObject &workload)
+{
+    return stringAt(workload, "kind") == u"CronJob"
+               ? "spec.jobTemplate.spec.template.metadata.annotations"
+               : "spec.template.metadata.annotations";
+}
+
 QString imageKey(const QJsonObject &workload, const QString &image)
 {
     return nameOf(workload) + u' ' + image;
@@ -93,14 +105,14 @@ QString imageKey(const QJsonObject &workload, const QString &image)
 void pinImages(QJsonObject &workload, const kube::StringMap &images)
 {
     QJsonObject pins;
-    for (const QJsonObject &container : containersOf(kube::objectAt(workload, "spec.template"))) {
+    for (const QJsonObject &container : containersOf(templateOf(workload))) {
         const QString image = stringAt(container, "image");
         if (const QString pin = images.value(imageKey(workload, image)); !pin.isEmpty())
             pins.insert(image, pin);
     }
     if (!pins.isEmpty())
         kube::setEntry(
-            workload, "spec.template.metadata.annotations", kube::kImagePinsAnnotation,
+            workload, templateAnnotationsPath(workload), kube::kImagePinsAnnotation,
             QString::fromUtf8(kube::toCompactJson(pins)));
 }
 

@@ -74,6 +74,10 @@ QString exitText(const kube::ContainerView &container);
 /// Like statusOf(), with the cause from the workload's pods.
 Status statusWithPods(const QJsonObject &object, const QList<QJsonObject> &pods);
 
+/// As podOf(), but empty for a bare pod.
+QJsonObject templateOf(const QJsonObject &workload);
+/// The path of the annotations of a workload's pod template.
+const char *templateAnnotationsPath(const QJsonObject &workload);
 QString imageKey(const QJsonObject &workload, const QString &image);
 /// Replaces the pins in a workload's template with those that `images` has for it.
 void pinImages(QJsonObject &workload, const kube::StringMap &images);

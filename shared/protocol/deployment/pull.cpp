@@ -18,10 +18,11 @@ QStringList noteUse(Execution &run, const QJsonObject &workload, const QList<QJs
         run.oldPods += podIdOf(pod);
         nodes += stringAt(pod, "spec.nodeName");
     }
-    for (const QJsonObject &container : containersOf(kube::objectAt(workload, "spec.template"))) {
+    for (const QJsonObject &container : containersOf(templateOf(workload))) {
         const QString image = stringAt(container, "image");
         QString pin = kube::imagePinsOf(podOf(workload)).value(image).toString();
-        QStringList running; // a restart may have followed the tag
+        QStringList
+            running; // pods without a pin, and those of release 0.5, may have followed the tag
         for (const QJsonObject &pod : pods) {
             for (const QJsonObject &status : containerStatusesOf(pod)) {
                 if (stringAt(status, "image") == image &&
@@ -43,19 +44,13 @@ bool isLatest(const QString &image)
     return image.endsWith(u":latest") || !image.section(u'/', -1).contains(u':');
 }
 
-/// After `image pull` and a restart, the pods run `pin`, but on another node they would return to
-/// the template's.
+/// The pods run `pin`, but would return to the template's. Only pins of one form are comparable,
+/// because without its manifest, an image of another architecture looks like another version.
 bool hasOutdatedPin(const ImageNeed &need, const QString &pin)
 {
-    const QJsonObject pod = podOf(need.workload);
-    const QString bound = kube::imagePinsOf(pod).value(need.image).toString();
-    const auto isBound = [&need](const QJsonObject &container) {
-        const QString policy = stringAt(container, "imagePullPolicy");
-        return stringAt(container, "image") == need.image &&
-               (policy.isEmpty() ? !isLatest(need.image) : policy != u"Always");
-    };
-    return bound.contains(u' ') && pin.contains(u' ') && !kube::isSameImage(bound, pin) &&
-           std::ranges::any_of(containersOf(pod), isBound);
+    const QString bound = kube::imagePinsOf(podOf(need.workload)).value(need.image).toString();
+    return !bound.isEmpty() && bound.contains(u' ') == pin.contains(u' ') &&
+           !kube::isSameImage(bound, pin);
 }
 
 ImageNeed
@@ -94,7 +89,7 @@ Task<> pullEach(Target *target, QList<ImageNeed> *queue, Execution *run)
             queue->clear();
             co_return fail(pins.error().during(nameOf(need.workload)));
         }
-        if (pins->pin.isEmpty() || !kube::valueAt(need.workload, "spec.template").isObject())
+        if (pins->pin.isEmpty() || templateOf(need.workload).isEmpty())
             continue;
         const QString key = imageKey(need.workload, need.image);
         const bool isSame = kube::isSameImage(pins->pin, need.previous);

@@ -32,8 +32,7 @@ bool holdsData(const QJsonObject &object)
 
 void setImageHold(QJsonObject &workload, const QJsonValue &stamp)
 {
-    kube::setEntry(
-        workload, "spec.template.metadata.annotations", kube::kImageHoldAnnotation, stamp);
+    kube::setEntry(workload, templateAnnotationsPath(workload), kube::kImageHoldAnnotation, stamp);
 }
 
 /// A plan cannot decide this, because only the pull shows whether a tag has moved. Dependencies

@@ -10,6 +10,7 @@
 // A load has the same steps from the stop to the switch. Its pod serves the copy to the client,
 // which runs the dump there and then confirms it.
 #include "shared/base/invalid.h"
+#include "shared/formats/kube/image_pins.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/protocol/deployment/claims.h"
 #include "shared/protocol/deployment/runner.h"
@@ -129,7 +130,12 @@ Task<> checkDatabases(Target *target, Order order, Execution *run)
 
 Task<bool> checkBeforeStart(Target *target, QList<Change> workloads, Execution run)
 {
-    const Order order{{{run.deployment.ns, run.deployment.name}, workloads}};
+    Order order{{{run.deployment.ns, run.deployment.name}, workloads}};
+    for (const Change &change : workloads) {
+        const QJsonObject pins = kube::imagePinsOf(podOf(change.object));
+        for (const QString &image : pins.keys())
+            order.plan.application.images[imageKey(change.object, image)] = pins[image].toString();
+    }
     auto checked = co_await pullImages(target, order, &run);
     if (checked)
         checked = co_await checkDatabases(target, order, &run);

@@ -157,8 +157,7 @@ void keepPins(QJsonObject &object, const QJsonObject &stored, const kube::String
     pinImages(object, images);
     if (const QString held = kube::annotationOf(podOf(stored), kube::kImageHoldAnnotation);
         !held.isEmpty())
-        kube::setEntry(
-            object, "spec.template.metadata.annotations", kube::kImageHoldAnnotation, held);
+        kube::setEntry(object, templateAnnotationsPath(object), kube::kImageHoldAnnotation, held);
 }
 
 /// Compose's default options would replace the pods of an earlier release. That can wait until one

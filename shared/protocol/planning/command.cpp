@@ -2,7 +2,6 @@
 #include "shared/protocol/planning/command.h"
 
 #include "shared/base/invalid.h"
-#include "shared/formats/kube/image_pins.h"
 #include "shared/protocol/application/databases.h"
 #include "shared/protocol/application/workloads.h"
 #include "shared/protocol/planning/history.h"
@@ -85,14 +84,12 @@ Result<QList<Step>> stepsBeforeDeleting(
     return steps;
 }
 
-/// A start follows a tag that has moved, unless a rollback holds the image.
+/// A workload that was created without a start, or has no pins, may not fit its data.
 QList<Step> stepsToCheckDatabases(const QList<QJsonObject> &workloads, bool restarts)
 {
     Step step{Step::Pull};
     for (const QJsonObject &each : workloads) {
-        const bool follows =
-            applications::isStopped(each) ? !kube::holdsImages(podOf(each)) : restarts;
-        if (!follows || !databases::looksLikeDatabase(each))
+        if ((!restarts && !applications::isStopped(each)) || !databases::looksLikeDatabase(each))
             continue;
         step.awaited.append({Change::Update, each, each});
         if (isScalable(each))

@@ -2,6 +2,7 @@
 #include "shared/protocol/upgrade/check.h"
 
 #include "shared/formats/kube/confined_users.h"
+#include "shared/formats/kube/image_pins.h"
 #include "shared/formats/kube/isolation.h"
 #include "shared/formats/kube/node_role.h"
 #include "shared/formats/kube/outside_services.h"
@@ -189,6 +190,29 @@ Findings checkWorkloads(const History &history, const Objects &objects)
     return found;
 }
 
+/// Under release 0.5, a restart could leave the deployed image. The next one would return to it.
+Findings checkImages(const Objects &objects)
+{
+    Findings found;
+    for (const QJsonObject &pod : ofKind(objects, u"Pod")) {
+        const QJsonObject pins = kube::imagePinsOf(pod);
+        QStringList moved;
+        for (const QJsonObject &status : kube::objectsAt(pod, "status.containerStatuses")) {
+            const QString image = kube::stringAt(status, "image");
+            const QString running = kube::stringAt(status, "imageID");
+            const QString deployed = pins[image].toString().section(u' ', 0, 0);
+            if (!running.isEmpty() && !deployed.isEmpty() && running != deployed)
+                moved += image;
+        }
+        if (!moved.isEmpty() && !kube::isPodTerminal(pod))
+            found +=
+                {"moved-image", findingNameOf(pod),
+                 "Its next start will return to the deployed version of " + moved.join(", "),
+                 "Replace it by a deployment, such as qdctl compose up --force-recreate"};
+    }
+    return found;
+}
+
 Findings checkService(const QJsonObject &service)
 {
     QStringList nodePorts;
@@ -369,6 +393,7 @@ Findings check(const Facts &facts)
                      checkPortsAndRoutes(history, facts.objects) +
                      checkApplications(history, facts.objects) + checkScripts(facts) +
                      checkPodNetwork(facts.objects);
+    found += checkImages(facts.objects);
     for (const auto &[name, text] : facts.unitFiles.asKeyValueRange())
         found += checkUnitFile(name, text);
     found.removeIf([&facts](const Finding &each) { return facts.accepted.contains(each.id()); });

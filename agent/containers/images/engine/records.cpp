@@ -43,8 +43,18 @@ std::optional<ImportedImage> CatalogRecord::find(const QString &name) const
 
 void CatalogRecord::put(const ImportedImage &image)
 {
+    if (const auto earlier = find(image.name))
+        replaced.append(*earlier);
+    replaced.removeIf([&image](const ImportedImage &each) {
+        return each.name == image.name && each.digest == image.digest;
+    });
     remove(image.name);
     images.append(image);
+}
+
+void CatalogRecord::keepReplaced(const QSet<QString> &deployed)
+{
+    replaced.removeIf([&](const ImportedImage &image) { return !deployed.contains(image.digest); });
 }
 
 bool CatalogRecord::remove(const QString &name)
@@ -73,7 +83,7 @@ Result<CatalogRecord> decodeCatalog(const QByteArray &bytes)
 {
     auto catalog = decodeVersioned<CatalogRecord>(bytes, "the catalog of imported images");
     QD_TRY(catalog);
-    for (const ImportedImage &image : std::as_const(catalog->images)) {
+    for (const ImportedImage &image : catalog->images + catalog->replaced) {
         QD_TRY(checkImportedImage(image));
     }
     return catalog;

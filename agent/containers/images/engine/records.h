@@ -4,6 +4,8 @@
 #include "shared/base/json_text.h"
 #include "shared/protocol/api/methods/image_replication.h"
 
+#include <QSet>
+
 /// The stored formats. Each is JSON with a `version`; an empty input is the empty record.
 namespace qd::images {
 
@@ -15,11 +17,16 @@ inline constexpr int kRecordVersion = 1;
 struct CatalogRecord {
     int version = kRecordVersion;
     QList<ImportedImage> images;
-    QD_FIELDS(version, images)
+    /// Earlier images of those names, which workloads were deployed with. Every node keeps them
+    /// too.
+    QList<ImportedImage> replaced = {};
+    QD_FIELDS(version, images, replaced)
 
     std::optional<ImportedImage> find(const QString &name) const;
-    /// Replaces the entry with the same name.
+    /// The entry with the same name moves to `replaced`.
     void put(const ImportedImage &image);
+    /// Drops the replaced images whose digests are not among these.
+    void keepReplaced(const QSet<QString> &deployed);
     bool remove(const QString &name);
 };
 
