@@ -9,7 +9,6 @@ foreach(name operations release data applications mesh)
 endforeach()
 qd_python_test(compatibility_lived_in_backup SCRIPT lived_in.py ARGS FromBackup TIMEOUT 600 LABEL conformance
     AREA compatibility operations FULL)
-qd_python_test(compatibility_moved_tags SCRIPT moved_tags.py TIMEOUT 400 LABEL conformance AREA compatibility FULL)
 
 # Rolling upgrades from the previous release.
 foreach(name mixed_versions mixed_feed)

@@ -29,8 +29,8 @@ bool isUserManagerSession(const Option &option)
 /// packaged units name those of other kernels and architectures.
 bool mustBeValid(const Directive &directive)
 {
-    static const QStringList kinds{"SANDBOXPATHS", "BINDS",     "DIRECTORIES", "PREFIXES",
-                                   "NAMESPACES",   "DEVPOLICY", "DEVALLOW",    "SLICE"};
+    static const QStringList kinds{"SANDBOXPATHS", "BINDS",      "DIRECTORIES",
+                                   "PREFIXES",     "NAMESPACES", "SLICE"};
     static const QRegularExpression names(QRegularExpression::anchoredPattern(
         "(Private|Protect).*|Restrict(Realtime|SUIDSGID)|.*NamespacePath|DynamicUser|"
         "NoNewPrivileges|MemoryDenyWriteExecute|LockPersonality|ProcSubset|TemporaryFileSystem"));
@@ -48,7 +48,7 @@ bool hasInvalidValue(const QString &unit, const Option &option)
 /// Whether the line replaces the earlier ones of its option, instead of adding to them.
 bool resetsOption(const Option &option, const Directive &directive)
 {
-    static const QStringList scalars{"BOOLEAN", "SWITCH", "CHOICE", "DEVPOLICY", "SLICE"};
+    static const QStringList scalars{"BOOLEAN", "SWITCH", "CHOICE", "SLICE"};
     return option.value.isEmpty() || scalars.contains(directive.kind);
 }
 

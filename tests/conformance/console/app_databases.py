@@ -307,15 +307,12 @@ class Guards(DatabaseCase):
         self.compose("late", "start")
         self.assertEqual(self.ids("late"), {0})
         self.import_images(postgres_image(18, "postgres:latest"))
-        self.refused(refusal, "restart", "late")
+        self.app("restart", "late")
         self.app("stop", "late")
-        self.refused(refusal, "start", "late")
-        self.refused(refusal, "scale", "late", "1", "-s", "db")
         self.assertIn(refusal, self.compose("late", "up", status=1))
-        self.import_images(postgres_image(15, "postgres:latest"))
         self.app("scale", "late", "1", "-s", "db")
         self.app("start", "late")
-        self.assertEqual(self.ids("late"), {0})
+        self.assertEqual((self.major("late"), self.ids("late")), (15, {0}))
 
     @proves()
     def test_a_server_that_runs_on_newer_data_can_be_changed(self) -> None:

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import sample_images
-from kube_case import IDLE, KubeCase, condition, container, is_ready, manifest, wait_for_api, workload
+from kube_case import IDLE, KubeCase, container, is_ready, manifest, wait_for_api, workload
 from qdtest import SOURCE, main, program, proves, wait_for
 from real_kubernetes import RealKubernetes
 
@@ -259,8 +259,7 @@ class Deployments(DeploymentCase):
     def test_a_pin_selects_no_image_of_another_name(self) -> None:
         def start(name: str, image: str, pin: str = "") -> None:
             pod = manifest("Pod", name, None, self.ns, spec={"containers": [container(image=image)]})
-            pod["metadata"]["annotations"] = {"quarterdeck/images": json.dumps({image: pin}),
-                                              "quarterdeck/images-held": "never"}
+            pod["metadata"]["annotations"] = {"quarterdeck/images": json.dumps({image: pin})} if pin else {}
             self.api.create(pod)
 
         def text_in(name: str) -> str:
@@ -275,7 +274,8 @@ class Deployments(DeploymentCase):
         self.import_images(sample_images.image("other:1", {"/text": "newer"}))  # the first one now has no name
         for name in ("allowed", "other"):
             start(name, f"{name}:1", digest)
-            self.assertEqual(text_in(name), name)
+        self.assertEqual(text_in("other"), "other")
+        wait_for(lambda: "no longer available" in str(self.api.get("Pod", "allowed", self.ns)["status"]), 30, "the refusal")
         start("missing", f"{self.registry().host}/missing:1", digest)
         wait_for(lambda: "ImagePull" in str(self.api.get("Pod", "missing", self.ns)["status"]), 30, "the pull fails")
 
@@ -425,8 +425,26 @@ class Claims(DeploymentCase):
 class TwoNodes(DeploymentCase):
     WORKERS = 1
 
+    def await_nodes(self) -> None:
+        wait_for(lambda: sum(is_ready(node) and not node["spec"].get("taints") for node in self.api.list("Node")) == 2, 60,
+                 "both nodes take pods")
+
+    def on_node(self, node: str, **fields: Any) -> Json:
+        return workload("Deployment", "web", container(**fields), pod_spec={"nodeSelector": {"kubernetes.io/hostname": node}})
+
+    def after(self, *command: str) -> str:
+        """The image's text in the pod that this command of kubectl leads to."""
+        before = self.pod()["metadata"]["uid"]
+        self.kubectl("-n", self.ns, *command)
+        self.wait_pods("app=web", 1, lambda pod: pod["metadata"]["uid"] != before and is_ready(pod), self.ns, 90)
+        return self.shell("cat /text")
+
+    def moved_to(self, node: str) -> str:
+        selector = {"nodeSelector": {"kubernetes.io/hostname": node}}
+        return self.after("patch", "deploy/web", "-p", json.dumps({"spec": {"template": {"spec": selector}}}))
+
     @proves()
-    def test_both_pull_and_a_pod_moves_without_the_registry(self) -> None:
+    def test_both_pull_and_a_pod_waits_for_its_image(self) -> None:
         registry = self.registry()
 
         def push(text: str) -> Json:
@@ -434,8 +452,7 @@ class TwoNodes(DeploymentCase):
 
         def on(node: str) -> Json:
             return {"nodeSelector": {"kubernetes.io/hostname": node}}
-        wait_for(lambda: sum(condition(node, "Ready").get("status") == "True" and not node["spec"].get("taints")
-                             for node in self.api.list("Node")) == 2, 60, "both nodes take pods")
+        self.await_nodes()
         self.deploy([workload("DaemonSet", "web", push("one"))], onlyPrepares=True)
         pulled = {each["nodeName"]: each["digest"] for each in self.cluster.items("image", "list")
                   if "/moving" in each["name"]}
@@ -446,58 +463,69 @@ class TwoNodes(DeploymentCase):
         self.assertEqual(self.shell("cat /text"), "two")
         registry.cleanup.close()
         self.api.patch("Deployment", "web", {"spec": {"template": {"spec": on("node-2")}}}, self.ns)
-        wait_for(lambda: "Using the tag's image" in json.dumps(self.api.list("Event", self.ns)), 60, "the warning")
-        self.assertEqual(self.shell("cat /text"), "one")
+        wait_for(lambda: "Cannot get the deployed image" in json.dumps(self.api.list("Pod", self.ns)), 60, "the cause")
+        self.assertEqual([pod["status"]["phase"] for pod in self.api.list("Pod", self.ns)], ["Pending"])
 
     @proves()
-    def test_a_restart_gets_what_a_user_has_pulled_since(self) -> None:
+    def test_only_a_deployment_picks_up_an_import(self) -> None:
+        def deploy() -> str:
+            job = workload("Job", "job", container(script="cat /text", image="mine:1"))
+            nightly = {**manifest("CronJob", "nightly"), "spec": {"schedule": "@yearly", "jobTemplate": {"spec": job["spec"]}}}
+            self.deploy([self.on_node("node-1", image="mine:1"), nightly])
+            return self.shell("cat /text")
+
+        def output_of_a_job(name: str) -> str:
+            self.kubectl("-n", self.ns, "create", "job", name, "--from=cronjob/nightly")
+            self.kubectl("-n", self.ns, "wait", "--for=condition=complete", f"job/{name}")
+            return self.kubectl("-n", self.ns, "logs", f"job/{name}").stdout.strip()
+
+        def replaced() -> int:
+            return len(json.loads(self.cluster.ctl("store", "get", "/_qd/images/catalog").stdout)["replaced"])
+        self.await_nodes()
+        self.import_images(sample_images.image("mine:1", {"/text": "one"}))
+        self.assertEqual(deploy(), "one")
+        for text in ("two", "three"):
+            self.import_images(sample_images.image("mine:1", {"/text": text}))
+        self.cluster.ctl("image", "prune")
+        self.assertEqual(replaced(), 1)
+
+        self.cluster.ctl("app", "stop", f"{self.ns}/web")
+        self.cluster.ctl("app", "start", f"{self.ns}/web")
+        self.assertEqual(self.shell("cat /text"), "one")
+        self.assertEqual(self.after("rollout", "restart", "deploy/web"), "one")
+        self.assertEqual(self.moved_to("node-2"), "one")  # it has never run there
+        self.assertEqual(output_of_a_job("before"), "one")
+
+        self.assertEqual(deploy(), "three")
+        self.assertEqual(output_of_a_job("after"), "three")
+        self.kubectl("-n", self.ns, "delete", "job", "before", "--cascade=foreground")
+        wait_for(lambda: self.cluster.ctl("image", "prune") and replaced() == 0, 60, "the old image goes")
+
+    @proves()
+    def test_only_a_deployment_picks_up_a_moved_tag(self) -> None:
         registry = self.registry()
 
         def push(text: str) -> str:
             return registry.push(sample_images.image("pulled:1", {"/text": text}))
 
-        def deploy(*, node: str = "node-1", script: str = IDLE, **options: Any) -> str:
-            self.deploy([workload("Deployment", "web", container(script=script, image=name),
-                                  pod_spec={"nodeSelector": {"kubernetes.io/hostname": node}})], **options)
+        def deploy(node: str = "node-1", **fields: Any) -> str:
+            self.deploy([self.on_node(node, image=name, **fields)])
             return self.shell("cat /text")
-
-        def after(*command: str) -> str:
-            before = self.pod()["metadata"]["uid"]
-            self.kubectl("-n", self.ns, *command)
-            self.wait_pods("app=web", 1, lambda pod: pod["metadata"]["uid"] != before and is_ready(pod), self.ns, 90)
-            return self.shell("cat /text")
-
-        def on(node: str) -> str:
-            selector = {"nodeSelector": {"kubernetes.io/hostname": node}}
-            return after("patch", "deploy/web", "-p", json.dumps({"spec": {"template": {"spec": selector}}}))
-
-        def pull(text: str, node: str = "node-1") -> None:
-            self.cluster.ctl("image", "pull", push(text), "--node", node)
-        wait_for(lambda: all(is_ready(node) and not node["spec"].get("taints") for node in self.api.list("Node")), 60,
-                 "both nodes take pods")
+        self.await_nodes()
         name = push("one")
         self.assertEqual(deploy(), "one")
-        pull("two")
+        for node in ("node-1", "node-2"):
+            self.cluster.ctl("image", "pull", push("two"), "--node", node)
         self.assertEqual(deploy(), "one")  # nothing has changed
-        self.assertEqual(after("delete", "pod", "--all"), "two")
-        pull("three")
-        self.assertEqual(after("rollout", "restart", "deploy/web"), "three")
-        self.assertEqual(deploy(), "three")
-        self.assertEqual(on("node-2"), "three")  # the deployment has recorded it
-        self.assertEqual(on("node-1"), "three")
+        self.assertEqual(self.after("delete", "pod", "--all"), "one")
+        self.assertEqual(self.moved_to("node-2"), "one")
+        self.assertEqual(deploy("node-2", script=f"true; {IDLE}"), "two")  # it replaces the pod anyway
 
-        pull("four", "node-2")
-        push("five")
-        self.assertEqual(deploy(pullsNewest=True), "five")
-        self.assertEqual(on("node-2"), "five")  # an earlier pull does not count
-        push("six")
-        self.assertEqual(deploy(pullsNewest=True), "six")
-        pull("seven", "node-2")
-        self.assertEqual(on("node-2"), "seven")  # this node never had "six"
-
-        pull("eight", "node-2")
-        self.assertEqual(deploy(node="node-2", script=f"true; {IDLE}"), "eight")
-        self.assertEqual(on("node-1"), "eight")
+        push("three")
+        self.assertEqual(deploy("node-2", imagePullPolicy="Always"), "three")
+        push("four")
+        self.assertEqual(self.after("rollout", "restart", "deploy/web"), "three")
+        self.assertEqual(self.moved_to("node-1"), "three")
         self.deploy({"revision": 1})
         self.assertEqual(self.shell("cat /text"), "one")
 

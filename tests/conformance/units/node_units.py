@@ -163,7 +163,7 @@ class NodeUnits(QdctlCase):
     def test_4a_submission_and_status_name_the_settings_without_effect(self) -> None:
         path = os.path.join(self.folder(), "typo.service")
         with open(path, "w", encoding="utf-8") as file:
-            file.write("[Service]\nExecStart=/bin/sleep 1000\nProtectSystem=stirct\nIPAddressDeny=any\n"
+            file.write("[Service]\nExecStart=/bin/sleep 1000\nSyslogLevel=loud\nIPAccounting=yes\n"
                        f"[X-Fleet]\nMachineID={self.cluster.in_node(self.number, 'cat', '/etc/machine-id').stdout}")
         outputs = [self.expect(DONE, "fleet", "submit", path).stderr,
                    self.expect(DONE, "unit", "submit", "--replace", path).stderr]
@@ -172,8 +172,8 @@ class NodeUnits(QdctlCase):
         for status in (self.expect(DONE, "unit", "status", "typo"), self.systemctl(DONE, "status", "typo")):
             outputs.append("".join(re.findall(r"^ +Warning: .*", status.stdout, re.MULTILINE)))
         for output in outputs:
-            self.assertIn("Failed to parse ProtectSystem=, ignoring: stirct", output)
-            self.assertIn("IPAddressDeny= is not supported", output)
+            self.assertIn("Failed to parse SyslogLevel=, ignoring: loud", output)
+            self.assertIn("IPAccounting= is not supported", output)
 
     @proves()
     def test_4b_why_a_unit_is_here(self):

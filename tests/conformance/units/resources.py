@@ -261,7 +261,7 @@ class Resources(MachineCase):
         for unit, word, sentence in (
                 ("plain.service", "KillMode=none", "Cannot set property KillMode, or unknown property."),
                 ("plain.service", "Delegate=yes", "Cannot set property Delegate, or unknown property."),
-                ("plain.service", "IPAddressDeny=any", "Cannot set property IPAddressDeny, or unknown property."),
+                ("plain.service", "IPAccounting=yes", "Cannot set property IPAccounting, or unknown property."),
                 ("none.service", "CPUWeight=5", "Unit none.service not found.")):
             done = self.machine.systemctl("set-property", unit, word)
             self.assertEqual(done.returncode, 1)
@@ -297,11 +297,7 @@ class Resources(MachineCase):
     @proves()
     def test_9_devices_users_and_limits_of_old(self):
         self.start("closed.service")
-        if UNIFIED:  # see docs/systemd-differences.md
-            self.machine.await_message("closed.service",
-                                       "closed.service: DevicePolicy= has no effect with cgroup v2.")
-        else:
-            self.assertEqual(self.sh("cat /run/closed"), "zero\n")
+        self.assertEqual(self.sh("cat /run/closed"), "zero\n")
         self.start("given.service")
         # The hierarchy in which processes are tracked: v2 if it is mounted.
         hybrid = os.path.exists("/sys/fs/cgroup/unified/cgroup.procs")

@@ -32,6 +32,7 @@ VALID = {
     "dynamic-links": ("touch /var/lib/qd-a/link/f && test $STATE_DIRECTORY = %S/qd-a:%S/qd-a/c:%S/qd-b",
                       "DynamicUser=yes", "StateDirectory=qd-b:qd-a/link qd-a/c qd-a"),
     "filter-errno": ("uname 2>&1 | grep No.such", "SystemCallFilter=@system-service", "SystemCallFilter=~uname:ENOENT"),
+    "optional-profile": ("true", "AppArmorProfile=-qd-missing"),
     "io-none": ("true", "IOSchedulingClass=none"),
     "kernel-version": ("true", "[Unit]", 'ConditionKernelVersion=" >= 3"'),
 }
@@ -63,25 +64,55 @@ class UnusualUnits(MachineCase):
                 self.machine.systemctl("start", name)
                 log = [entry["MESSAGE"] for entry in self.machine.journal("-u", name)]
                 self.assertEqual(self.machine.show(name, "ActiveState"), "active", log)
-                if "PrivateDevices=yes" not in VALID[name]:  # it implies DevicePolicy=, which needs cgroup v1
-                    self.assertEqual(self.machine.show(name, "Warnings"), "")
+                self.assertEqual(self.machine.show(name, "Warnings"), "")
 
     @proves()
     def test_ignored_lines_are_named_until_they_are_corrected(self) -> None:
-        self.start("typo", "ProtectSystem=full", "ProtectSystem=stirct", "IPAddressDeny=any")
+        self.start("typo", "Nice=5", "Nice=high", "IPAccounting=yes")
         warnings = self.warnings("typo")
-        self.assertIn("typo.service:6: Failed to parse ProtectSystem=, ignoring: stirct", warnings)
-        self.assertIn("typo.service:7: IPAddressDeny= is not supported", warnings)
-        self.assertEqual(self.machine.show("typo", "ProtectSystem"), "full")
+        self.assertIn("typo.service:6: Nice priority out of range, ignoring: high", warnings)
+        self.assertIn("typo.service:7: IPAccounting= is not supported", warnings)
+        self.assertEqual(self.machine.show("typo", "Nice"), "5")
 
-        self.start("typo", "ProtectSystem=strict")
+        self.start("typo", "Nice=6")
         self.assertEqual(self.machine.show("typo", "Warnings"), "")
 
     @proves()
     def test_the_valid_words_of_a_list_apply(self) -> None:
-        self.start("list", "ReadOnlyPaths=/usr relative /etc")
-        self.assertEqual(self.machine.show("list", "ReadOnlyPaths"), "/usr /etc")
-        self.assertIn("ignoring: relative (expected an absolute path)", self.warnings("list"))
+        self.start("list", "PassEnvironment=A 1-2 B")
+        self.assertIn("ignoring: 1-2 (expected a variable", self.warnings("list"))
+        self.assertLessEqual({"A", "B"}, set(self.machine.show("list", "PassEnvironment").split()))
+
+    @proves()
+    def test_a_unit_is_refused_until_a_drop_in_resets_what_cannot_be_applied(self) -> None:
+        for number, (line, reset) in enumerate((
+                ("RootImage=/srv/no-such.raw", "RootImage="), ("SocketBindDeny=any", "SocketBindDeny="),
+                ("PrivatePIDs=yes", "PrivatePIDs=no"), ("ProtectSystem=stirct", "ProtectSystem=full"),
+                ("ReadOnlyPaths=/usr relative", "ReadOnlyPaths="), ("IPAddressDeny=10.0.0.0/33", "IPAddressDeny="))):
+            with self.subTest(line):
+                name = f"refused{number}"
+                self.machine.write_unit(f"{name}.service", oneshot(f"touch /run/{name}", line))
+                refusal = self.machine.systemctl("start", name)
+                self.assertNotEqual(refusal.returncode, 0)
+                self.assertRegex(refusal.stderr, f"bad unit file setting: {line.split('=')[0]}= .* refuses the unit")
+                self.sh(f"test ! -e /run/{name}")
+
+                self.machine.write_unit(f"{name}.service.d/reset.conf", f"[Service]\n{reset}\n")
+                self.sh(f"systemctl daemon-reload && systemctl start {name} && test -e /run/{name}")
+
+    @proves()
+    def test_a_running_unit_outlasts_the_refusal_of_its_file(self) -> None:
+        self.machine.write_unit("old.service", "[Service]\nExecStart=/bin/sleep 1000\n")
+        self.sh("systemctl start old")
+        pid = self.machine.show("old", "MainPID")
+        self.machine.write_unit("old.service", "[Service]\nExecStart=/bin/sleep 1000\nRootImage=/srv/a.raw\n")
+        self.restart_engine()  # as in an upgrade
+        self.assertEqual([self.machine.show("old", name) for name in ("LoadState", "ActiveState", "MainPID")],
+                         ["bad-setting", "active", pid])
+        self.assertIn("old.service RootImage= is not supported", self.sh(
+            "busctl --address=unix:path=/run/systemd/private call org.freedesktop.systemd1 /org/freedesktop/systemd1 "
+            "org.freedesktop.systemd1.Manager ListUnenforcedSettings"))
+        self.sh("systemctl stop old")
 
     @proves()
     def test_a_setting_that_another_overrules_is_named_for_that_run(self) -> None:

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """quarterdeck-unitd --verify and Debian's `systemd-analyze verify`: the same files, silent or not, right or not."""
+import glob
 import os
 import re
 import subprocess
@@ -35,6 +36,8 @@ FILES = {
     "lonely.socket": ("[Socket]\nListenStream=22\n", FATAL),
     "wrong.timer": ("[Timer]\nOnCalendar=bad\n", FATAL),
 }
+# systemd only warns, and runs these without the setting.
+REFUSED_ONLY_HERE = {"typo.service", "absolute.service"}
 # Of the lines some are systemd's to the letter.
 LINES = {
     "quoted.service": ["quoted.service: Command /usr/bin/docker stop busybox1 is not executable: No such file or directory"],
@@ -71,7 +74,7 @@ class Verify(Case):
                 reference, theirs = self.ask("systemd-analyze", "verify", path)
                 self.assertEqual(reference, wanted, theirs)
                 ours, lines = self.ask(program("quarterdeck-unitd"), "--verify", path)
-                self.assertEqual(ours, wanted, (lines, theirs))
+                self.assertEqual(ours, FATAL if name in REFUSED_ONLY_HERE else wanted, (lines, theirs))
                 for line in LINES.get(name, []):
                     self.assertIn(line.format(dir=self.folder.name), lines)
                     self.assertIn(line.format(dir=self.folder.name), theirs)
@@ -107,6 +110,13 @@ class Verify(Case):
         self.assertEqual(len(lines), 2)
         verdict, lines = self.ask(program("quarterdeck-unitd"), "--verify", "/nowhere/none.service")
         self.assertEqual((verdict, lines), (FATAL, ["Failed to load /nowhere/none.service: No such file or directory"]))
+
+    @proves()
+    def test_no_unit_of_this_machines_packages_is_refused(self) -> None:
+        paths = [path for kind in ("service", "socket", "slice", "mount") for path in glob.glob(f"/lib/systemd/system/*.{kind}")]
+        self.assertGreater(len(paths), 50)
+        _, lines = self.ask(program("quarterdeck-unitd"), "--verify", *paths)
+        self.assertEqual([line for line in lines if "refuses the unit" in line], [])
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 #include "shared/formats/unitfile/unit_file.h"
 #include "shared/formats/unitfile/check.h"
 #include "shared/formats/unitfile/legacy_docker.h"
+#include "shared/formats/unitfile/support.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {
@@ -12,7 +13,8 @@ Finding readUnit(const QByteArray &input)
     const unitfile::UnitFile file = unitfile::parse(input);
     // As systemd reads lines: a zero byte ends one, too.
     const qsizetype lines = input.count('\n') + input.count('\r') + input.count('\0') + 1;
-    const auto problems = unitfile::check("a@.service", input) + unitfile::checkLegacyDocker(file);
+    const auto problems = unitfile::check("a@.service", input) + unitfile::checkLegacyDocker(file) +
+                          unitfile::checkSupport("a@.service", file, unitfile::Problem::Error);
     for (const unitfile::Problem &problem : problems) {
         if (problem.line < 0 || problem.line > lines)
             return {QStringLiteral("a problem in line %1 of %2").arg(problem.line).arg(lines), {}};
@@ -44,6 +46,7 @@ QByteArrayList units()
         "[Service]\nExecStart=/usr/bin/docker run -rm -e 'A=172.17.42.1' -name a busybox\n",
         "[Service]\nStateDirectory=./a/:b %i\nBindPaths=-/a:/b:rbind\nLimitNOFILE=1:2\n"
         "SystemCallFilter=~@swap uname:EPERM\nProtectSystem=strict\nCPUAffinity=0,2-3\n",
+        "[Service]\nIPAddressDeny=any 10.0.0.0/8\nIPAddressAllow=fe80::1/64\nRootImage=/a\n",
         "[Service\nExecStart\n=x\n[Unit]\nA=\\\n\\\n"};
 }
 

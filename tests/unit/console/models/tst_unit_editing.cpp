@@ -179,10 +179,10 @@ private Q_SLOTS:
         draft.setText(s("[Service]\nNice=5\nNicest=1\n"));
         QTRY_COMPARE(draft.diagnostics().size(), 1);
         QCOMPARE(draft.diagnostics().first().toMap().value(s("line")).toInt(), 3);
-        draft.setText(s("[Service]\nNice=5\nIPAddressDeny=any\n"));
+        draft.setText(s("[Service]\nNice=5\nIPAccounting=yes\n"));
         QTRY_COMPARE(
             draft.diagnostics().value(0).toMap().value(s("message")).toString(),
-            s("IPAddressDeny= is not supported, ignoring."));
+            s("IPAccounting= is not supported, ignoring."));
         draft.setText(s("[Service]\nNice=5\n"));
         draft.review();
         QTRY_VERIFY(draft.isReviewing());

@@ -166,11 +166,22 @@ private Q_SLOTS:
         const auto catalog = decodeCatalog(stored);
         QVERIFY(catalog);
         QCOMPARE(catalog->find("web:1").value_or(ImportedImage()).sizeBytes, 5'000'000'000);
-        QCOMPARE(encodeRecord(*catalog), stored);
+        QCOMPARE(encodeRecord(*catalog).replace("\"replaced\":[],", ""), stored);
         QCOMPARE(codeOf(decodeCatalog("{\"version\":2}")), code::unsupported);
         QCOMPARE(codeOf(decodeCatalog("{\"images\":[]}")), code::corrupt);
         QCOMPARE(
             codeOf(decodeCatalog(QByteArray(stored).replace("sha256:", "../"))), code::corrupt);
+    }
+
+    void aReplacedImportStaysWhileItIsDeployed()
+    {
+        CatalogRecord catalog;
+        for (const char *digest : {"a", "b", "c", "a", "a", "d"})
+            catalog.put({"web:1", digest, digest});
+        catalog.keepReplaced({"a", "b", "d"});
+        QCOMPARE(catalog.images, (QList<ImportedImage>{{"web:1", "d", "d"}}));
+        QCOMPARE(
+            catalog.replaced, (QList<ImportedImage>{{"web:1", "b", "b"}, {"web:1", "a", "a"}}));
     }
 
     void imagesWithTheSameTagInAnOciArchiveAreNotConfused()

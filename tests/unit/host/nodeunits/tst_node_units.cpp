@@ -604,7 +604,7 @@ private Q_SLOTS:
             {s("MemoryMin="), s("MemoryMin=0")},
             {s("IOReadBandwidthMax=/dev/sda 5M"),
              s("IOReadBandwidthMax= IOReadBandwidthMax=/dev/sda 5000000")},
-            {s("DeviceAllow=/dev/null rw"), s("DeviceAllow= DeviceAllow=/dev/null rw")},
+            {s("DeviceAllow=/dev/null rw"), s("DeviceAllow=/dev/null rw")},
             {s("AllowedCPUs=0-2 5"), s("AllowedCPUs= AllowedCPUs=0-2 5")},
             {s("CPUAffinity=1"), s("CPUAffinity=1")},
             {s("CPUAffinity=numa"), s("CPUAffinity=numa")},

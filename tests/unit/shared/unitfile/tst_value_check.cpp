@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Warnings about the values of options.
+#include "shared/formats/unitfile/ip_prefix.h"
 #include "shared/formats/unitfile/value_check.h"
 #include "tests/support/proof.h"
 
@@ -63,6 +64,27 @@ private Q_SLOTS:
     {
         const auto warning = warningFor("SetCredential=a/b:hunter2");
         QVERIFY(warning && !warning->problem.message.contains("hunter2"));
+    }
+
+    void aPrefixIsMaskedAndReadsBackTheSame()
+    {
+        QCOMPARE(parseIpPrefixes("10.1.255.3/17").value().first().text(), "10.1.128.0/17");
+        QCOMPARE(parseIpPrefixes("::1").value().first().text(), "::1/128");
+        for (const char *word :
+             {"", "10.1", "1.2.3.4/33", "::/129", "1.2.3.4/", "fe80::1%lo", "all"})
+            QVERIFY2(!parseIpPrefixes(word), word);
+
+        QRandomGenerator random(113);
+        int accepted = 0;
+        for (int round = 0; round < 5000; ++round) {
+            const QString text =
+                randomText(random, {"1.2.3.", "255", "::", "f", ":", "/", "9", "any"});
+            for (const IpPrefix &prefix : parseIpPrefixes(text).value_or(QList<IpPrefix>())) {
+                ++accepted;
+                QVERIFY2(parseIpPrefixes(prefix.text()) == QList{prefix}, qPrintable(text));
+            }
+        }
+        QVERIFY(accepted > 100);
     }
 
     void aDirectoryNameStaysBelowItsBase()

@@ -57,6 +57,34 @@ private Q_SLOTS:
             QStringList({"other", "quarterdeck/migration"}));
     }
 
+    void unitsThatWillBeRefusedOrConfinedAreNamed()
+    {
+        Facts facts;
+        facts.unitFiles = {
+            {"denied.service", "[Service]\nIPAddressDeny=any\n"},
+            {"image.service", "[Service]\nRootImage=/a.raw\n"},
+            {"plain.service", "[Service]\nIPAccounting=yes\nProtectClock=no\nRootImage=\n"},
+            {"typo@.service", "[Service]\nStateDirectory=%i\nProtectHome=ye\n"}};
+        QCOMPARE(
+            idsOf(facts),
+            QStringList(
+                {"unit-confinement:Unit/denied.service", "unit-refused:Unit/image.service",
+                 "unit-refused:Unit/typo@.service"}));
+    }
+
+    void aPodThatHasLeftItsPinIsNamed()
+    {
+        const auto pod = [](const QString &name, const QString &running) {
+            return objectOf(
+                "Pod", name,
+                "'status': {'containerStatuses': [{'image': 'db', 'imageID': '" + running + "'}]}",
+                R"(, 'annotations': {'quarterdeck/images': '{\'db\': \'sha256:1 sha256:9\'}'})");
+        };
+        const Facts facts{
+            systemWith({}), {pod("same", "sha256:1"), pod("moved", "sha256:2"), pod("new", {})}};
+        QCOMPARE(idsOf(facts), QStringList{"moved-image:Pod/moved"});
+    }
+
     void aWorkloadIsNamedOnceAndOnlyForARuleThatTheClusterLacked()
     {
         const auto ownedBy = [](const QString &uid) {

@@ -328,10 +328,10 @@ void TestResources::whatIsNotObeyedIsSaid()
 {
     World world;
     world.file(
-        "a.service", "[Service]\nExecStart=/bin/run\nIPAddressDeny=any\nManagedOOMSwap=auto\n"
+        "a.service", "[Service]\nExecStart=/bin/run\nIPAccounting=yes\nManagedOOMSwap=auto\n"
                      "MemoryMax=nonsense\n");
     (void)world.manager.load(QStringLiteral("a.service"));
-    QVERIFY(world.wasSaid("[/etc/systemd/system/a.service:3] IPAddressDeny= is not supported, "
+    QVERIFY(world.wasSaid("[/etc/systemd/system/a.service:3] IPAccounting= is not supported, "
                           "ignoring."));
     QVERIFY(world.wasSaid("[/etc/systemd/system/a.service:5] Invalid memory limit 'nonsense', "
                           "ignoring"));

@@ -256,19 +256,29 @@ private Q_SLOTS:
             exec.credentials,
             (QList<Credential>{{"key", "/etc/key", {}}, {"one", "one", {}}, {"two", {}, "a\nb"}}));
     }
-    void whatIsNotObeyedIsSaid()
+    void whatIsNotObeyedIsSaidOrRefused()
     {
         World world;
+        const QString service = "[Service]\nExecStart=/bin/true\n";
         world.file(
-            "a.service", "[Service]\nExecStart=/bin/true\nIPAddressDeny=any\nRootImage=/x\n"
-                         "IPAccounting=no\nPAMName=login\n");
-        (void)world.manager.load(QStringLiteral("a.service"));
+            "a.service", service + "LogNamespace=a\nIPAccounting=no\nPAMName=systemd-user\n");
+        QCOMPARE((*world.manager.load(QStringLiteral("a.service")))->load, LoadState::Loaded);
         const auto where = QStringLiteral("/etc/systemd/system/a.service:%1] %2");
         const QString sentence = QStringLiteral("%1= is not supported, ignoring.");
-        QVERIFY(world.wasSaid(where.arg(3).arg(sentence.arg("IPAddressDeny"))));
-        QVERIFY(world.wasSaid(where.arg(4).arg(sentence.arg("RootImage"))));
+        QVERIFY(world.wasSaid(where.arg(3).arg(sentence.arg("LogNamespace"))));
         QVERIFY(!world.wasSaid(sentence.arg("IPAccounting"))); // it asks for what is so
-        QVERIFY(world.wasSaid(where.arg(6).arg(sentence.arg("PAMName"))));
+        QVERIFY(world.wasSaid(where.arg(5).arg(sentence.arg("PAMName"))));
+
+        world.file("b.service", service + "RootImage=/x\nPAMName=login\n");
+        const Unit *refused = *world.manager.load(QStringLiteral("b.service"));
+        QCOMPARE(refused->load, LoadState::BadSetting);
+        QCOMPARE(refused->refusals.size(), 2);
+    }
+    void valuesOfOtherSystems()
+    {
+        const Sandbox sandbox = execOf("PrivateTmp=disconnected\nAppArmorProfile=-%p\n").sandbox;
+        QVERIFY(sandbox.privateTmp && sandbox.isAppArmorOptional);
+        QCOMPARE(sandbox.appArmorProfile, "a");
     }
     void ambientOnesBeginWithNone()
     {
