@@ -21,7 +21,7 @@ bool isTiedToNode(const QJsonObject &pod, const QSet<QString> &ownVolumes)
 {
     return !ownVolumes.contains(claimsOfTemplate(pod)) ||
            !kube::composepod::nodeDataOf(pod).isEmpty() ||
-           !kube::objectAt(pod, "spec.nodeSelector").isEmpty() ||
+           kube::objectAt(pod, "spec.nodeSelector").contains(u"kubernetes.io/hostname") ||
            kube::boolAt(kube::composepod::optionsOf(pod), "projectNode");
 }
 

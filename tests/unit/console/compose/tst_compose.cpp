@@ -99,6 +99,22 @@ private Q_SLOTS:
         QCOMPARE(objects.filter("storage:5120Mi").filter("quarterdeck/replicated:true").size(), 1);
     }
 
+    void aNodePathPinsOnlyTheClaimsThatAreTiedToIt()
+    {
+        const auto project = convertService("volumes: [/srv:/srv, own:/own, both:/both]\n"
+                                            "  b: {image: i, volumes: [both:/both, beside:/b]}\n"
+                                            "  db: {image: i, volumes: [data:/data]}\n"
+                                            "volumes: {own: , both: , beside: , data: }");
+        QCOMPARE(problemsOf(project), "");
+        QStringList pinned;
+        for (const QJsonObject &object : project->objects) {
+            if (brief(object).contains("quarterdeck/pinned:true"))
+                pinned += kube::stringAt(object, "metadata.name");
+        }
+        pinned.sort();
+        QCOMPARE(pinned, QStringList({"beside", "both", "own", "project-directories"}));
+    }
+
     void interpolatesEveryForm()
     {
         const QMap<QByteArray, QString> cases{
