@@ -234,6 +234,12 @@ class MySql(DefinitionCase):
         self.assertRegex(failed.stderr, "(?s)The data is unchanged.*nothing")
         self.assertEqual(self.sql(name, "SELECT id FROM orders ORDER BY 1"), ["0", "1"])
 
+        self.refused("would not accept.*Access denied", "env", name, "-s", "db", "MYSQL_ROOT_PASSWORD=other")
+        login = "env", name, "-s", "db", "MYSQL_USER=app", "MYSQL_PASSWORD=word"
+        self.refused("for the user app.*Access denied", *login)
+        self.sql(name, "CREATE USER app IDENTIFIED BY 'word'")
+        self.app(*login)
+
     @proves()
     def test_a_dump_of_mariadb_loads(self):
         programs = ["sbin/mariadbd", *(f"bin/{each}" for each in (
