@@ -208,8 +208,15 @@ private Q_SLOTS:
         putVolume(successor);
         QJsonObject claim = claimFor(successor)->json;
         put(kinds::kClaim, claim);
-        QVERIFY(refusal().endsWith("delete it first"));
+        QVERIFY(refusal().contains("Pass --replace"));
+        QCOMPARE(volumeToPrune(cluster.state, bin.contents.objects[uid])->key.name, "old");
+        const Restore replacing{.replace = true, .objects = {uid}};
+        QCOMPARE(planRestore(cluster.state, bin.contents, replacing).error().code, code::conflict);
 
+        place.old.append({{"down", "down", "2"}, kinds::OldCopy::Fate::Fenced});
+        place.storeIn(old);
+        put(kinds::kVolume, old);
+        QVERIFY(refusal().endsWith("delete it first"));
         put(Kind::Pod,
             looseJson("'metadata': {'namespace': 'a', 'name': 'web'}, 'spec': {'nodeName': 'n', "
                       "'volumes': [{'persistentVolumeClaim': {'claimName': 'data'}}]}"));
