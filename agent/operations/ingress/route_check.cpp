@@ -103,9 +103,18 @@ Result<void> RouteCheck::checkProtected(const deploy::RouteQuery &query) const
 /// Only a refusal counts, because a network policy may admit the ingress's nodes and not this one.
 Task<> RouteCheck::probe(QString ns, IngressRoute route)
 {
-    // The deployment has judged the pods. A stopped service has none, and neither has a redirect.
     const kube::Key service{kube::Kind::Service, ns, route.backend.section(u':', 0, 0)};
     const QString port = route.backend.section(u':', 1);
+    const auto isNamed = [&port](const QJsonObject &each) {
+        return each["name"] == port || each["port"] == port.toInt();
+    };
+    if (const kube::ObjectPtr object = m_context.kubernetes.state().find(service);
+        object && std::ranges::none_of(kube::objectsAt(object->json, "spec.ports"), isNamed))
+        co_return invalid(
+            "The Service " + service.name + " lacks the port " + port + ", to which " + route.host +
+            " leads");
+
+    // The deployment has judged the pods. A stopped service has none, and neither has a redirect.
     auto pods = kube::readyEndpoints(m_context.kubernetes.state(), service, port)
                     .value_or(QList<kube::ReadyEndpoint>());
     pods.removeIf([](const kube::ReadyEndpoint &each) { return each.node.isEmpty(); });

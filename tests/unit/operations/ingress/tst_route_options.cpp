@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/ingress/engine/plan.h"
 #include "agent/operations/ingress/engine/traffic.h"
+#include "agent/operations/ingress/engine/unconfirmed.h"
+#include "shared/formats/kube/restricted_ports.h"
 #include "shared/formats/routes/traefik.h"
 #include "tests/support/proof.h"
 
@@ -21,6 +23,44 @@ Source routeAt(const QString &host, const QString &path, const Declaration &opti
 }
 
 const Declaration kOffice{{"allow-list", "10.0.0.0/8"}};
+
+QJsonObject parsed(const QString &json)
+{
+    return kube::parseJsonObject(json.toUtf8().replace('\'', '"')).value();
+}
+
+/// A chart's site. Its Ingress and its load balancer name one port of the pods in different ways.
+struct Chart {
+    QJsonObject ingress = parsed(
+        "{'kind': 'Ingress', 'metadata': {'annotations': {'quarterdeck/auth-secret': 'users'}},"
+        " 'spec': {'rules': [{'host': 'a.test', 'http': {'paths': [{'backend': {'service':"
+        " {'name': 'web', 'port': {'name': 'www'}}}}]}}]}}");
+    QJsonObject routed =
+        parsed("{'kind': 'Service', 'metadata': {'name': 'web'}, 'spec': {'selector': {'app': 'a'},"
+               " 'ports': [{'name': 'www', 'port': 80, 'targetPort': 'http'}]}}");
+    QJsonObject published = parsed(
+        "{'kind': 'Service', 'metadata': {'name': 'lb'}, 'spec': {'type': 'LoadBalancer',"
+        " 'selector': {'tier': 'web'}, 'ports': [{'port': 81, 'targetPort': 8080, 'nodePort':"
+        " 30081}, {'port': 82, 'targetPort': 8080, 'protocol': 'UDP'}, {'port': 2222}]}}");
+    QJsonObject workload = parsed(
+        "{'kind': 'Deployment', 'spec': {'template': {'metadata': {'labels': {'app': 'a', 'tier':"
+        " 'web'}}, 'spec': {'containers': [{'ports': [{'name': 'http', 'containerPort': 8080,"
+        " 'hostIP': '127.0.0.1', 'hostPort': 9000}]}]}}}}");
+
+    QList<int> bypasses() const
+    {
+        QList<int> ports;
+        for (const kube::Bypass &each : kube::bypassesIn({ingress, routed, published, workload}))
+            ports += each.port;
+        return ports;
+    }
+
+    Chart &annotate(const QString &key, const QJsonValue &value)
+    {
+        kube::setEntry(ingress, "metadata.annotations", key, value);
+        return *this;
+    }
+};
 
 } // namespace
 
@@ -148,6 +188,44 @@ private Q_SLOTS:
         QCOMPARE(plain.text.count("lua-load"), 1);
         for (const char *part : {"stick-table", "maxrewrite", "req.plain", "log-separate-errors"})
             QVERIFY2(!plain.text.contains(part), part);
+    }
+
+    void aRestrictionCoversOnlyThePortsOfItsBackend()
+    {
+        QCOMPARE(Chart().bypasses(), QList<int>{81});
+        QCOMPARE(Chart().annotate(kube::kOpenPortsAnnotation, "8, 181").bypasses(), QList<int>{81});
+        for (const char *kept : {"81", "1, 30081"})
+            QVERIFY(Chart().annotate(kube::kOpenPortsAnnotation, kept).bypasses().isEmpty());
+        QVERIFY(Chart().annotate("quarterdeck/redirect", "https://b.test").bypasses().isEmpty());
+
+        Chart solver;
+        solver.annotate("quarterdeck/auth-secret", QJsonValue::Undefined);
+        const QString list = "nginx.ingress.kubernetes.io/whitelist-source-range";
+        QVERIFY(solver.annotate(list, "0.0.0.0/0,::/0").bypasses().isEmpty());
+        QCOMPARE(solver.annotate(list, "10.0.0.0/8").bypasses(), QList<int>{81});
+
+        Chart elsewhere;
+        kube::setAt(elsewhere.published, "metadata.namespace", "other");
+        QVERIFY(elsewhere.bypasses().isEmpty());
+        kube::setAt(elsewhere.workload, "spec.template.spec.hostNetwork", true);
+        QCOMPARE(elsewhere.bypasses(), QList<int>{8080});
+    }
+
+    void aNodeMayLackOnlyTheRestrictionsOfHostsThatItHasServed()
+    {
+        const Table none;
+        const Table open = compile({routeAt("a.test", "/")}, {}, {}).table;
+        const Table restricted = compile({routeAt("a.test", "/", kOffice)}, {}, {}).table;
+        const auto openAfter = [](const QList<Table> &tables) {
+            Unconfirmed record;
+            for (qsizetype i = 1; i < tables.size(); ++i)
+                record.note("node", tables[i - 1], tables[i]);
+            return record.openHosts("node", tables.last());
+        };
+        QCOMPARE(openAfter({open, restricted}), QStringList{"a.test"});
+        QCOMPARE(openAfter({open, none, restricted}), QStringList{"a.test"});
+        QCOMPARE(openAfter({none, restricted, restricted}), QStringList());
+        QCOMPARE(openAfter({restricted, open}), QStringList());
     }
 
     void latencyIsWeightedByRequests()
