@@ -96,8 +96,9 @@ class Visitors(IngressCase):
                 self.assertEqual(self.expect("web", node, address, 8081, kind), STAND_IN, (node, address))
 
         # The far node must not take a repeated SYN for the entry node's own.
-        self.nodes[self.home].sh("nft 'add table lossy; add chain lossy in { type filter hook prerouting priority -400; "
-                                 "}; add rule lossy in tcp dport 8080 tcp flags syn numgen inc mod 2 == 0 drop'")
+        self.nodes[self.home].sh("nft 'add table lossy; "
+                                 "add chain lossy in { type filter hook prerouting priority -400; }; "
+                                 "add rule lossy in tcp dport 8080 tcp flags syn numgen inc mod 2 == 0 drop'")
         self.addCleanup(self.nodes[self.home].sh, "nft delete table lossy")
         with self.visitors[away].socket() as client:
             self.assertEqual(exchange(client, (PUBLIC4, 8081), 10), ("web", STAND_IN))
