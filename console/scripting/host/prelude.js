@@ -721,7 +721,8 @@
             key: key, options: optionsOf("store.get", ["recursive", "quorum", "sorted"])
         };
         Object.freeze(checks.guard(cluster.store, "cluster.store.", {
-            get: read, ls: read, export: { key: key },
+            get: read, ls: read,
+            export: { key: key, options: is.options({ includeSecrets: optional(is.flag) }) },
             set: {
                 key: is.string, value: optional(is.scalar),
                 options: optionsOf("store.set", ["ttl"].concat(writeFields))

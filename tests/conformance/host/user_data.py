@@ -91,7 +91,7 @@ class Machine(MachineCase):
     def test_keys_get_a_home_directory(self):
         key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI" + "A" * 43 + " pat@example.test"
         self.apply(f"users: [{{name: qd-service, system: true, ssh-authorized-keys: [{key}]}}]")
-        self.addCleanup(self.sh, "rm -f /var/lib/coreos-install/ignition")  # a Butane config is applied only once
+        self.sh("mkdir -p /var/lib/coreos-install; echo pending >/var/lib/coreos-install/ignition")  # a first boot
         self.apply(("variant: flatcar\nversion: 1.1.0\npasswd:\n  users:\n"
                     f"    - {{name: qd-nohome, no_create_home: true, ssh_authorized_keys: [{key}]}}").encode())
         for user in ("qd-service", "qd-nohome"):

@@ -20,6 +20,7 @@ class Revocations(Case):
 
     def new_agent(self, name: str) -> BareAgent:
         agent = BareAgent(name, "127.0.0.171")
+        agent.environment = {"QD_CONTAINERS": "off"}
         self.addCleanup(agent.stop)
         return agent
 
