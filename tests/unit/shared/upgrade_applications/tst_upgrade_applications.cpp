@@ -215,12 +215,14 @@ private Q_SLOTS:
              "services:\n  web: {volumes_from: [db], runtime: runsc, cpuset: 0, ipc: private, "
              "pid: $PID, cpu_shares: 1, group_add: [7], security_opt: [seccomp=a.json], "
              "volumes: ['/a:/a:ro,rshared', {bind: {create_host_path: false}}]}\n"
-             "  inactive: {runtime: runsc}\nnetworks: {n: {driver: weave}, m: {driver: bridge}}"}};
+             "  inactive: {runtime: runsc}\nnetworks: {lan: {driver: weave}, m: {driver: "
+             "bridge}}"}};
         const QStringList expected{
             "compose-settings:Application/shop/shop web.security_opt, web.volumes, "
             "web.volumes.bind.create_host_path, web.volumes_from",
-            "compose-refused:Application/shop/shop web.cpuset, web.runtime, networks.n.driver"};
-        Objects deployed = currentObjects();
+            "compose-refused:Application/shop/shop web.cpuset, web.runtime, networks.lan.driver"};
+        Objects deployed = earlierObjects();
+        compose::addMarks(deployed[0]);
         QVERIFY(findingsFor(deployed, files).isEmpty());
         kube::setEntry(
             deployed[0], "metadata.annotations", compose::kStrictMark, QJsonValue::Undefined);
