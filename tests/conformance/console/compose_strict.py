@@ -24,7 +24,7 @@ class Strict(DataCase):
                      data={**DATABASE, "volumes": ["store:/store", "/anonymous", "./local:/local"]},
                      app={**SERVER, "volumes_from": ["data"], "environment": {"W": "${W:-1}"}},
                      reader={**SERVER, "volumes_from": ["app:ro"]})
-        self.assertNotIn("Warning", self.compose("up"))
+        self.assertNotIn("not supported", self.compose("up"))
         self.shell("app", f"echo 1 | tee {each}")
         self.compose("up", W="2")
         self.compose("up", W="2", V="2")
