@@ -87,6 +87,8 @@ private:
         if (problem.rule == u"check.failed" && problem.object == u"startup")
             return problem.node;
         for (const QString &node : evidence.nodes) {
+            if (evidence.fault == Fault::Unschedulable && m_facts.cordoned.contains(node))
+                continue; // it waits for the user, and not for the start
             if (m_facts.starting.contains(node) && evidence.fault <= Fault::Unschedulable &&
                 evidence.created < m_facts.starting.value(node))
                 return node;

@@ -60,15 +60,15 @@ bool coversWorkload(const PlannedWork &work, const Evidence &evidence, const Inc
            (evidence.fault == Fault::Crash && mayCrashFrom(work, evidence.application, facts));
 }
 
-/// A pod that fits on no node does not return with the end of a drain, unless it only waits for a
-/// volume that is moving.
-bool strands(const PlannedWork &drain, const QString &application, const IncidentFacts &facts)
+/// A pod that fits on no node does not return with the end of work that leaves its node cordoned,
+/// unless it only waits for a volume that is moving.
+bool strands(const PlannedWork &work, const QString &application, const IncidentFacts &facts)
 {
     const bool movesVolume = std::ranges::any_of(facts.volumes, [&](const VolumeFacts &volume) {
-        return volume.application == application && drain.volumes.contains(volume.name);
+        return volume.application == application && work.volumes.contains(volume.name);
     });
     return std::ranges::any_of(facts.evidence, [&](const Evidence &each) {
-        const bool isLeftBehind = drain.hasEnded && each.nodes.contains(drain.node);
+        const bool isLeftBehind = work.hasEnded && each.nodes.contains(work.node);
         return each.application == application && each.fault == Fault::Unschedulable &&
                (!movesVolume || isLeftBehind);
     });
@@ -77,7 +77,9 @@ bool strands(const PlannedWork &drain, const QString &application, const Inciden
 bool names(const PlannedWork &work, const HealthProblem &problem, const IncidentFacts &facts)
 {
     const Evidence evidence = facts.evidence.value(problem.id);
-    if (work.kind == Kind::Drain && !evidence.application.isEmpty() &&
+    const bool leavesCordon = work.kind == Kind::Drain ||
+                              (work.kind == Kind::Start && facts.cordoned.contains(work.node));
+    if (leavesCordon && !evidence.application.isEmpty() &&
         strands(work, evidence.application, facts))
         return false;
     if (problem.rule == u"ingress.route")
