@@ -152,12 +152,12 @@ class Guarantees(RouteCase):
         self.succeeds(self.domain("shop", service="web:8080"))
         self.responds(200, "shop.test")
 
-        file = Path(self.cluster.dir, "manifests.json")
-        file.write_text(json.dumps({"apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": {"name": "a"},
-                                    "spec": {"rules": [site("manifest.test", "shop-https")]}}))
+        ingress = {"apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": {"name": "extra"},
+                   "spec": {"rules": [site("manifest.test", "shop-https")]}}
+        request = json.dumps({"name": "extra", "namespace": "shop", "objects": [ingress], "timeout": 3})
         for _ in ("the deployment", "its repetition"):
-            self.fails(self.cluster.ctl("app", "deploy", "-n", "shop", "-f", str(file), "--timeout", "3", "extra",
-                                        check=False), "The Service shop-https lacks the port 80")
+            self.fails(self.cluster.ctl("run", "-e", f"cluster.apps.deploy({request})", check=False),
+                       "The Service shop-https lacks the port 80")
 
     @proves()
     def test_a_route_from_traefiks_labels_gets_the_option(self) -> None:
