@@ -43,9 +43,10 @@ Task<> sendDump(DatabaseShell shell, QFile *file, DumpFrame frame)
     const QString scope = frame.hasAllDatabases ? "all" : "one";
     files::RemoteCommand command{{"load", QString::number(size), scope}};
     command.output = [](const QByteArray &) { return Result<void>(); };
+    const bool isOneTransaction = frame.isOneTransaction();
     TransactionFilter filter;
-    const auto filtered = [&filter, filters = frame.isOneTransaction()](const QByteArray &lines) {
-        return filters ? filter.pass(lines) : lines;
+    const auto filtered = [&filter, isOneTransaction](const QByteArray &lines) {
+        return isOneTransaction ? filter.pass(lines) : lines;
     };
     QByteArray unsent = filtered(frame.head);
     command.input = [&]() -> Result<QByteArray> {
@@ -58,7 +59,7 @@ Task<> sendDump(DatabaseShell shell, QFile *file, DumpFrame frame)
         return piece.isEmpty() ? std::exchange(frame.end, {}) : piece;
     };
     const auto sent = co_await shell.run(command);
-    if (!sent && frame.isOneTransaction() &&
+    if (!sent && isOneTransaction &&
         (sent.error().text().contains(kLoadGuard) ||
          sent.error().text().contains(u"in a read-only transaction")))
         co_return fail(sent.error().during("The file ends the transaction or connects again"));
