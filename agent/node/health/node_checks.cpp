@@ -8,6 +8,7 @@
 #include "agent/node/health/engine/node_rules.h"
 #include "shared/async/request_queue.h"
 #include "shared/base/build_version.h"
+#include "shared/base/string_utils.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/protocol/api/methods/mesh.h"
 #include "shared/protocol/api/methods/metrics.h"
@@ -223,8 +224,12 @@ Task<Problems> NodeChecks::checkLimits()
         // Neither systemd nor the previous release's engine has the method.
         if (!listed && !systemd::errorName(listed.error()).endsWith(u".UnknownMethod"))
             co_return fail(listed.error().during("Cannot list the units' limits"));
-        for (const QString &row : listed.value_or(QVariantList()).value(0).toStringList())
-            workloads.insert(row.section(u' ', 1), row.section(u' ', 0, 0));
+        for (const QString &row : listed.value_or(QVariantList()).value(0).toStringList()) {
+            // The units of containers and pods would repeat what the runtime has reported.
+            const QString unit = row.section(u' ', 0, 0);
+            if (!matchesWhole(unit, R"(container-.+-[0-9a-f]{8}\.service|kubepods.*\.slice)"))
+                workloads.insert(row.section(u' ', 1), unit);
+        }
     }
     co_return limitProblems(workloads, m_self);
 }

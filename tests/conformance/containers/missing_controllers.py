@@ -53,6 +53,9 @@ class MissingControllers(KubeCase):
             wait_for(lambda: any(each["type"] == "Warning" and f"{limit} limit is not enforced" in each["message"]
                                  for each in self.api.events("limited")), 20, f"the warning about {limit}")
         wait_for(lambda: re.search(r"limited\S*: The memory limit is not enforced", self.unenforced()), 20, "health")
+        self.assertNotIn("kubepods", self.unenforced())
+        self.api.delete("Pod", "limited")
+        wait_for(lambda: not self.unenforced(), 60, "its end")
 
     @proves()
     def test_a_container(self) -> None:
@@ -62,8 +65,8 @@ class MissingControllers(KubeCase):
         wait_for(lambda: self.cluster.ctl("events", "--kind", "container.limitNotEnforced").stdout.count(
             "is not enforced") == 3, 20, "three warnings")
         for runtime in ("native", "docker"):
-            self.cluster.ctl("container", "run", "-d", "--runtime", runtime, "--name", runtime, "--pids-limit", "50", IMAGE,
-                             "sleep", "1000", timeout=120)
+            self.cluster.ctl("container", "run", "-d", "--runtime", runtime, "--name", runtime, "--pids-limit", "50",
+                             IMAGE, "sleep", "1000", timeout=120)
             self.assert_named_until(f"{runtime}: The process limit", "container", "kill", runtime)
 
 

@@ -275,7 +275,8 @@ class Deployments(DeploymentCase):
         for name in ("allowed", "other"):
             start(name, f"{name}:1", digest)
         self.assertEqual(text_in("other"), "other")
-        wait_for(lambda: "no longer available" in str(self.api.get("Pod", "allowed", self.ns)["status"]), 30, "the refusal")
+        wait_for(lambda: "no longer available" in str(self.api.get("Pod", "allowed", self.ns)["status"]), 30,
+                 "the refusal")
         start("missing", f"{self.registry().host}/missing:1", digest)
         wait_for(lambda: "ImagePull" in str(self.api.get("Pod", "missing", self.ns)["status"]), 30, "the pull fails")
 
@@ -426,11 +427,12 @@ class TwoNodes(DeploymentCase):
     WORKERS = 1
 
     def await_nodes(self) -> None:
-        wait_for(lambda: sum(is_ready(node) and not node["spec"].get("taints") for node in self.api.list("Node")) == 2, 60,
-                 "both nodes take pods")
+        wait_for(lambda: sum(is_ready(node) and not node["spec"].get("taints") for node in self.api.list("Node")) == 2,
+                 60, "both nodes take pods")
 
     def on_node(self, node: str, **fields: Any) -> Json:
-        return workload("Deployment", "web", container(**fields), pod_spec={"nodeSelector": {"kubernetes.io/hostname": node}})
+        return workload("Deployment", "web", container(**fields),
+                        pod_spec={"nodeSelector": {"kubernetes.io/hostname": node}})
 
     def after(self, *command: str) -> str:
         """The image's text in the pod that this command of kubectl leads to."""
@@ -470,7 +472,8 @@ class TwoNodes(DeploymentCase):
     def test_only_a_deployment_picks_up_an_import(self) -> None:
         def deploy() -> str:
             job = workload("Job", "job", container(script="cat /text", image="mine:1"))
-            nightly = {**manifest("CronJob", "nightly"), "spec": {"schedule": "@yearly", "jobTemplate": {"spec": job["spec"]}}}
+            nightly = {**manifest("CronJob", "nightly"),
+                       "spec": {"schedule": "@yearly", "jobTemplate": {"spec": job["spec"]}}}
             self.deploy([self.on_node("node-1", image="mine:1"), nightly])
             return self.shell("cat /text")
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""IPAddressAllow=, IPAddressDeny= and device policies, which need BPF programs. The machine has only a loopback network."""
+"""IPAddressAllow=, IPAddressDeny= and device policies, which need BPF. The machine has only its loopback."""
 import ipaddress
 import os
 import random
@@ -64,7 +64,7 @@ class Filters(MachineCase):
         return self.sh(f"{PYTHON}/probe.py {port} {' '.join(PEERS)}").split()
 
     def inner_engine(self, name: str, prefix: str, unit: str) -> str:
-        """Runs `unit` under an engine of its own, after the command `prefix`. Gives what that engine does not enforce."""
+        """Runs `unit` under its own engine, after the command `prefix`. Gives what that engine does not enforce."""
         self.machine.write_unit(f"{name}/inner.service", unit)
         self.start(f"{name}.service", service(
             f"/bin/sh -c '{prefix} {program('quarterdeck-unitd')} --run /run/{name} --log /run/{name} "
@@ -72,8 +72,8 @@ class Filters(MachineCase):
             "Delegate=yes", "PrivateMounts=yes", f"RuntimeDirectory={name}"))
         self.addCleanup(self.sh, f"systemctl stop {name}")
         wait_for(lambda: self.machine.run("test", "-e", f"/run/{name}/done").returncode == 0, 20, "the inner unit")
-        return self.sh(f"busctl --address=unix:path=/run/{name}/bus call org.freedesktop.systemd1 /org/freedesktop/systemd1 "
-                       "org.freedesktop.systemd1.Manager ListUnenforcedSettings")
+        return self.sh(f"busctl --address=unix:path=/run/{name}/bus call org.freedesktop.systemd1 "
+                       "/org/freedesktop/systemd1 org.freedesktop.systemd1.Manager ListUnenforcedSettings")
 
     @proves()
     def test_an_allowed_peer_prevails_over_a_denied_one(self) -> None:
@@ -103,7 +103,7 @@ class Filters(MachineCase):
                                 for _ in range(4)] for _ in range(2))
             wanted = [peer for peer in peers if any(ipaddress.ip_address(peer) in each for each in allowed)
                       or not any(ipaddress.ip_address(peer) in each for each in denied)]
-            self.assertEqual(self.reached_by("IPAddressAllow=127.0.0.1", f"IPAddressAllow={' '.join(map(str, allowed))}",
+            self.assertEqual(self.reached_by(f"IPAddressAllow=127.0.0.1 {' '.join(map(str, allowed))}",
                                              f"IPAddressDeny={' '.join(map(str, denied))}", peers=peers[1:]),
                              [peer for peer in wanted if peer != peers[0]])
 
@@ -118,7 +118,8 @@ class Filters(MachineCase):
         self.sh("systemctl reset-failed")
         self.restart_engine()
         self.assertEqual(self.admitted_at(7001), ["127.0.0.2"])
-        self.sh("systemctl set-property server IPAddressAllow=::1 IPAddressAllow=127.1.0.0/16 && systemctl daemon-reload")
+        self.sh("systemctl set-property server IPAddressAllow=::1 IPAddressAllow=127.1.0.0/16")
+        self.sh("systemctl daemon-reload")
         self.assertEqual(self.machine.show("server", "IPAddressAllow"), "127.0.0.2/32 ::1/128 127.1.0.0/16")
         self.assertEqual(self.admitted_at(7001), PEERS[1:])
         self.sh("systemctl set-property server IPAddressDeny=")
@@ -152,7 +153,8 @@ class Filters(MachineCase):
 
     @proves()
     def test_devices_are_limited_without_the_controller_of_cgroup_v1(self) -> None:
-        script = ("for each in null zero full; do true </dev/$$each && echo r-$$each; true >/dev/$$each && echo w-$$each; "
+        script = ("for each in null zero full; do true </dev/$$each && echo r-$$each; "
+                  "true >/dev/$$each && echo w-$$each; "
                   "done >/run/devices/opened; touch /run/devices/done; exec sleep 1000")
         unenforced = self.inner_engine("devices", "umount -l /sys/fs/cgroup/devices; exec", service(
             f"/bin/bash -c '{script}'", "DevicePolicy=strict", "DeviceAllow=/dev/null rw", "DeviceAllow=/dev/zero r"))

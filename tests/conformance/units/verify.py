@@ -113,7 +113,8 @@ class Verify(Case):
 
     @proves()
     def test_no_unit_of_this_machines_packages_is_refused(self) -> None:
-        paths = [path for kind in ("service", "socket", "slice", "mount") for path in glob.glob(f"/lib/systemd/system/*.{kind}")]
+        paths = [path for kind in ("service", "socket", "slice", "mount")
+                 for path in glob.glob(f"/lib/systemd/system/*.{kind}")]
         self.assertGreater(len(paths), 50)
         _, lines = self.ask(program("quarterdeck-unitd"), "--verify", *paths)
         self.assertEqual([line for line in lines if "refuses the unit" in line], [])

@@ -114,7 +114,7 @@ Problems versionProblems(const api::NodeVersions &versions, const Subject &node)
 
 Problems limitProblems(const QMultiMap<QString, QString> &workloads, const Subject &node)
 {
-    constexpr qsizetype kMaxCauses = 5;
+    constexpr qsizetype kMaxCauses = 3; // the text of a problem is limited
     const QStringList causes = workloads.uniqueKeys();
     if (causes.isEmpty())
         return {};
