@@ -48,7 +48,7 @@ class Project:
     db: str = "db"
     web: str = "web"
     data_directory: str = "data"
-    version: str = "local-0"  # part of the worker's command, so it is also visible while the application is stopped
+    version: str = "local-0"  # in the worker's directory, so it is also visible while the application is stopped
     mode: str = "mode-0"
     password: str = "secret-0"
     declares_domain: bool = True
@@ -78,7 +78,7 @@ class Project:
             web["x-quarterdeck-domains"] = [{"host": self.declared_host, "port": PORT}]
         db = service("", image=DATABASE_IMAGE, command=["postgres"], environment={PASSWORD: f"${{{PASSWORD}}}"},
                      volumes=["db:/db"])
-        worker = service(f": version={self.version}; {IDLE}")
+        worker = service(IDLE, working_dir=f"/version={self.version}")
         return {"name": self.name, "services": {self.db: db, self.web: web, "worker": worker}, "volumes": {"db": {}}}
 
     def write(self, root: Path) -> None:
