@@ -25,14 +25,14 @@ run=$0
 fail() { echo "Error: $1"; exit 1; }
 trap 'fail "its pod was stopped"' INT TERM
 "$@" >$run/server.log 2>&1 &
-server=$! seen= idle=0
+server=$! client=none seen=none idle=0
 until [ -e $run/confirmed ]; do
     kill -0 $server 2>/dev/null || {
         tail -n 8 $run/server.log
         fail 'the server does not run on a copy, without a network and its other volumes; try --in-place'
     }
     [ ! -e $run/abandoned ] || fail 'the client has abandoned the load'
-    client=$(cat $run/client 2>/dev/null)
+    [ ! -s $run/client ] || read -r client <$run/client
     if [ "$client" != "$seen" ] || kill -0 "$client" 2>/dev/null; then
         seen=$client idle=0
     fi

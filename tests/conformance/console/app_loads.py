@@ -47,13 +47,17 @@ class Postgres(DatabaseCase):
     def copies(self, name):
         return [each for each in self.api.list("Pod", name) if "-load-" in each["metadata"]["name"]]
 
-    def start_slow_load(self, name):
-        """Returns the client, once its dump has deleted the rows of the copy."""
+    def start_load(self, name):
         file = self.file("slow.sql", "DELETE FROM orders;\n\\! touch /tmp/deleted\nSELECT pg_sleep(10);\n")
         client = subprocess.Popen([program("qdctl"), "--config", self.config_directory(), "app", "load", name, file],
                                   stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
         self.addCleanup(client.communicate)
         self.addCleanup(client.kill)
+        return client
+
+    def start_slow_load(self, name):
+        """Returns the client, once its dump has deleted the rows of the copy."""
+        client = self.start_load(name)
         pod = wait_for(lambda: self.copies(name), 120, "the copy's pod")[0]["metadata"]["name"]
         wait_for(lambda: self.kubectl("-n", name, "exec", pod, "--", "ls", "/tmp/deleted", check=False).returncode == 0,
                  120, "the load runs")
@@ -140,6 +144,13 @@ class Failures(Postgres):
     @proves()
     def test_an_interrupted_load_changes_nothing(self):
         self.create("cut")
+        client = self.start_load("cut")
+        wait_for(lambda: self.api.get("Deployment", "web", "cut")["spec"]["replicas"] == 0, 120, "the order runs")
+        client.kill()  # before it has reached the copy
+        wait_for(lambda: self.copies("cut"), 120, "the copy's pod")
+        self.await_end("cut")
+        self.assertEqual(self.ids("cut"), {0})
+
         client = self.start_slow_load("cut")
         client.send_signal(signal.SIGINT)
         self.await_end("cut")
