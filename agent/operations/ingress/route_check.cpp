@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/ingress/route_check.h"
 
-#include "agent/kube/core/service_endpoints.h"
 #include "agent/operations/ingress/port_closer.h"
 #include "shared/base/invalid.h"
+#include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/restricted_ports.h"
 #include "shared/protocol/health/problems.h"
 
 namespace qd::ingress {
@@ -24,6 +25,33 @@ QList<IngressRoute> rowsOfIngresses(QList<IngressRoute> rows, const QString &ns,
         return !names.contains(row.source) || row.state == IngressRoute::State::Rejected;
     });
     return rows;
+}
+
+/// Some of them, as "IP:PORT". It does not read the endpoints, which lag behind a changed Service.
+Result<QStringList> readyPodsOf(const kube::State &state, const kube::Key &key, const QString &port)
+{
+    const kube::ObjectPtr service = state.find(key);
+    const auto selector = service ? kube::podSelectorOf(service->json) : std::nullopt;
+    if (!selector)
+        return QStringList();
+    const QList<QJsonObject> ports = kube::objectsAt(service->json, "spec.ports");
+    const auto named = std::ranges::find_if(ports, [&port](const QJsonObject &each) {
+        return each["name"] == port || each["port"] == port.toInt();
+    });
+    QD_TRY(require(named != ports.end(), "The Service " + key.name + " lacks the port " + port));
+
+    QStringList servers;
+    for (const kube::ObjectPtr &pod : state.inNamespace(kube::Kind::Pod, key.ns)) {
+        if (servers.size() == kMaxProbedPods || pod->deleting || !selector->matches(pod->labels) ||
+            !kube::isPodReady(pod->json))
+            continue;
+        const int number = kube::targetPortIn(pod->json, *named);
+        QD_TRY(require(
+            number != 0, "The pod " + pod->key.name + " lacks the port " +
+                             kube::stringAt(*named, "targetPort")));
+        servers += kube::stringAt(pod->json, "status.podIP") + u':' + QString::number(number);
+    }
+    return servers;
 }
 
 } // namespace
@@ -104,32 +132,21 @@ Result<void> RouteCheck::checkProtected(const deploy::RouteQuery &query) const
 Task<> RouteCheck::probe(QString ns, IngressRoute route)
 {
     const kube::Key service{kube::Kind::Service, ns, route.backend.section(u':', 0, 0)};
-    const QString port = route.backend.section(u':', 1);
-    const auto isNamed = [&port](const QJsonObject &each) {
-        return each["name"] == port || each["port"] == port.toInt();
-    };
-    if (const kube::ObjectPtr object = m_context.kubernetes.state().find(service);
-        object && std::ranges::none_of(kube::objectsAt(object->json, "spec.ports"), isNamed))
-        co_return invalid(
-            "The Service " + service.name + " lacks the port " + port + ", to which " + route.host +
-            " leads");
-
+    const auto servers =
+        readyPodsOf(m_context.kubernetes.state(), service, route.backend.section(u':', 1));
+    if (!servers)
+        co_return fail(servers.error().during(route.host));
     // The deployment has judged the pods. A stopped service has none, and neither has a redirect.
-    auto pods = kube::readyEndpoints(m_context.kubernetes.state(), service, port)
-                    .value_or(QList<kube::ReadyEndpoint>());
-    pods.removeIf([](const kube::ReadyEndpoint &each) { return each.node.isEmpty(); });
-    if (pods.isEmpty())
+    if (servers->isEmpty())
         co_return {};
-    pods.resize(std::min(pods.size(), kMaxProbedPods));
-    for (const kube::ReadyEndpoint &pod : std::as_const(pods)) {
-        const auto refuses = co_await knock(pod.address + u':' + QString::number(pod.port));
+    for (const QString &server : *servers) {
+        const auto refuses = co_await knock(server);
         if (!refuses.value_or(false))
             co_return {};
     }
     co_return invalid(
-        QStringLiteral("Nothing accepts connections at port %1, to which %2 leads. Name the port "
-                       "on which the service listens")
-            .arg(QString::number(pods.first().port), route.host));
+        "Nothing accepts connections at port " + servers->first().section(u':', 1) + ", to which " +
+        route.host + " leads. Name the port on which the service listens");
 }
 
 Task<deploy::RouteFaults> RouteCheck::faultsOf(deploy::RouteQuery query)

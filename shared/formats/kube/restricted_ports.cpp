@@ -27,7 +27,8 @@ QJsonValue targetOfPort(const QJsonObject &port)
 QList<QJsonObject> tcpPortsOfPod(const QJsonObject &pod)
 {
     QList<QJsonObject> ports;
-    for (const QJsonObject &container : objectsAt(pod, "spec.containers"))
+    for (const QJsonObject &container :
+         objectsAt(pod, "spec.containers") + objectsAt(pod, "spec.initContainers"))
         ports += objectsAt(container, "ports");
     ports.removeIf(std::not_fn(isTcpPort));
     return ports;
@@ -42,13 +43,8 @@ struct Entrance {
     int numberIn(const QJsonObject &pod) const
     {
         const auto selector = podSelectorOf(service);
-        if (!selector || !selector->matches(stringMapAt(pod, "metadata.labels")))
-            return 0;
-        for (const QJsonObject &each : tcpPortsOfPod(pod)) {
-            if (each["name"] == targetOfPort(port))
-                return each["containerPort"].toInt();
-        }
-        return targetOfPort(port).toInt();
+        const bool isSelected = selector && selector->matches(stringMapAt(pod, "metadata.labels"));
+        return isSelected ? targetPortIn(pod, port) : 0;
     }
 
     bool sharesTargetWith(const Entrance &other, const QList<QJsonObject> &workloads) const
@@ -176,6 +172,15 @@ QList<Bypass> bypassesIn(const QList<QJsonObject> &objects, const QString &defau
             addBypasses(found, ingress, around);
     }
     return found;
+}
+
+int targetPortIn(const QJsonObject &pod, const QJsonObject &port)
+{
+    for (const QJsonObject &each : tcpPortsOfPod(pod)) {
+        if (each["name"] == targetOfPort(port))
+            return each["containerPort"].toInt();
+    }
+    return targetOfPort(port).toInt();
 }
 
 bool isClosedPort(const QJsonObject &service, const QJsonObject &port)

@@ -33,7 +33,8 @@ struct Bypass {
 /// The ports that would avoid a restriction, once each. It reads Ingresses, Services and workloads.
 QList<Bypass> bypassesIn(const QList<QJsonObject> &objects, const QString &defaultNs = {});
 
-/// `port` is an entry of the Service's spec.ports.
+/// In both, `port` is an entry of a Service's spec.ports. 0 if the pod lacks a port of that name.
+int targetPortIn(const QJsonObject &pod, const QJsonObject &port);
 bool isClosedPort(const QJsonObject &service, const QJsonObject &port);
 /// The entries of spec.ports that are not closed.
 QList<QJsonObject> unclosedPortsOf(const QJsonObject &service);

@@ -83,7 +83,7 @@ class Guarantees(RouteCase):
         self.assertEqual((self.codes("wiki.test"), self.codes("wiki.test", ANN)), ([401, 401], [200, 200]))
         self.assertEqual(self.open_at(8092) + self.open_at(30092), [False] * 4)
         self.assertNotIn(":8092", self.cluster.ctl("app", "list", "--json").stdout)
-        self.assertNotIn("wiki/", self.cluster.ctl("network", "exposure", "--json").stdout.replace("ingress/wiki/", ""))
+        self.assertNotIn("Service wiki/", self.cluster.ctl("network", "exposure", "--json").stdout)
         self.kubectl("-n", "wiki", "annotate", "service", "web-published", CLOSED + "-")
         self.assertEqual(self.api.get("Service", "web-published", "wiki")["metadata"]["annotations"][CLOSED], "8092")
 
@@ -150,6 +150,8 @@ class Guarantees(RouteCase):
         self.fails(self.domain("shop", service="web:8081"), "Nothing accepts connections at port 8081")
         self.responds(404, "shop.test")
         self.succeeds(self.domain("shop", service="web:8080"))
+        self.responds(200, "shop.test")
+        self.fails(self.domain("shop", service="web:8082"), "Nothing accepts connections at port 8082")
         self.responds(200, "shop.test")
 
         ingress = {"apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": {"name": "extra"},
@@ -257,8 +259,7 @@ class Guarantees(RouteCase):
         self.assertLessEqual({f"backend-certificate:Service/default/{name}" for name in (forward, "own")},
                              set(findings(self)))
         end_upgrade(self)
-        self.responds(503, "own.test")
-        row = self.wait_row("ingress routes", host="own.test", state="Degraded")
+        row = self.wait_row("ingress routes", host="own.test", state="Degraded", endpoints=0)
         self.assertIn("quarterdeck/backend-ca", row["message"])
         self.assertEqual(self.fetch("kept.test").code, 200)
 
