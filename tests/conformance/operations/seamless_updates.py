@@ -190,9 +190,10 @@ class Updates(IngressCase, BothSidesCase):
     def test_a_domain_with_a_mistyped_port_harms_no_other(self) -> None:
         self.deploy("typo", labels={}).up("--force-recreate")
         (pod,) = self.pods()
-        for host, target in ((self.host, "web:80"), ("admin.test", "web:9999")):
-            self.cluster.ctl("app", "domain", "add", "typo", host, "--service", target,
-                             "--option", "ssl-redirect=false")
+        for host, target, status in ((self.host, "web:80", 0), ("admin.test", "web:9999", 1)):
+            run = self.cluster.ctl("app", "domain", "add", "typo", host, "--service", target,
+                                   "--option", "ssl-redirect=false", check=False, timeout=120)
+            self.assertEqual(run.returncode, status, run.stderr)
         self.assertEqual(self.pods(), {pod})
         self.assertIn('"port":0', self.api.get("Pod", pod, "typo")["metadata"]["annotations"]["quarterdeck/handover"])
         self.up("--wait-timeout", "60", environment={"V": "2"})
