@@ -4,6 +4,8 @@
 #include "shared/protocol/health/incident_writer.h"
 #include "shared/protocol/health/planned_work.h"
 
+#include <QSet>
+
 namespace qd::health {
 namespace {
 
@@ -60,28 +62,32 @@ bool coversWorkload(const PlannedWork &work, const Evidence &evidence, const Inc
            (evidence.fault == Fault::Crash && mayCrashFrom(work, evidence.application, facts));
 }
 
-/// A pod that fits on no node does not return with the end of work that leaves its node cordoned,
-/// unless it only waits for a volume that is moving.
-bool strands(const PlannedWork &work, const QString &application, const IncidentFacts &facts)
+/// The applications with a pod that fits on no node until the user lifts a cordon. One whose volume
+/// is moving may only wait for that.
+QSet<QString> strandedApplications(const QList<PlannedWork> &planned, const IncidentFacts &facts)
 {
-    const bool movesVolume = std::ranges::any_of(facts.volumes, [&](const VolumeFacts &volume) {
-        return volume.application == application && work.volumes.contains(volume.name);
-    });
-    return std::ranges::any_of(facts.evidence, [&](const Evidence &each) {
-        const bool isLeftBehind = work.hasEnded && each.nodes.contains(work.node);
-        return each.application == application && each.fault == Fault::Unschedulable &&
-               (!movesVolume || isLeftBehind);
-    });
+    QSet<QString> stranded;
+    for (const Evidence &each : facts.evidence) {
+        const auto isNeeded = [&each](const QString &node) {
+            return each.nodes.isEmpty() || each.nodes.contains(node);
+        };
+        if (each.fault == Fault::Unschedulable && std::ranges::any_of(facts.cordoned, isNeeded))
+            stranded += each.application;
+    }
+    for (const VolumeFacts &volume : facts.volumes) {
+        const auto isMoving = [&volume](const PlannedWork &work) {
+            return !work.hasEnded && work.volumes.contains(volume.name);
+        };
+        if (std::ranges::any_of(planned, isMoving))
+            stranded.remove(volume.application);
+    }
+    stranded.remove(QString());
+    return stranded;
 }
 
 bool names(const PlannedWork &work, const HealthProblem &problem, const IncidentFacts &facts)
 {
     const Evidence evidence = facts.evidence.value(problem.id);
-    const bool leavesCordon = work.kind == Kind::Drain ||
-                              (work.kind == Kind::Start && facts.cordoned.contains(work.node));
-    if (leavesCordon && !evidence.application.isEmpty() &&
-        strands(work, evidence.application, facts))
-        return false;
     if (problem.rule == u"ingress.route")
         return problem.cause.contains(u"no endpoints") &&
                work.applications.contains(evidence.application);
@@ -145,8 +151,12 @@ coverageOf(const Problems &problems, const QList<PlannedWork> &planned, const In
         return std::ranges::find_first_of(nodes, failedNodes) != nodes.end();
     };
 
+    const QSet<QString> stranded = strandedApplications(planned, facts);
     for (const HealthProblem &problem : problems) {
+        const bool isStranded = stranded.contains(facts.evidence.value(problem.id).application);
         for (PlannedWork work : needsFailedNode(problem) ? QList<PlannedWork>() : planned) {
+            if (isStranded && work.kind != Kind::Reboot && work.kind != Kind::Upgrade)
+                continue; // only these lift a cordon by themselves
             work.until = deadlineOf(work, problem, facts);
             if (work.until.isValid() && !covered.contains(problem.id))
                 covered.insert(problem.id, work);

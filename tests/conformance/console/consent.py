@@ -171,11 +171,12 @@ class Window(ConsentCase, ConsoleCase):
         loss = ":8081 will be down until node-2 is uncordoned"
 
         # Neither of the two may count on the other.
-        self.play("go nodes", "click row node-2", "key Ctrl+A", "key D", "await Drain these nodes?", "type 2",
-                  "click #confirmButton", f"await {loss}", "picture several")
+        self.play("go nodes", "click row Running · ready, node-2", "key Ctrl+A", "key D", "await Drain these nodes?",
+                  "type 2", "click #confirmButton", f"await {loss}", "picture several")
         self.assertEqual(self.cluster.nodes()["node-2"]["cordon"], "Cordoned")
 
-        self.play("go nodes", "click row node-2", "click #nodeDrain", f"await {loss}", "picture plan",
+        self.play("go nodes", "click row Running · ready, cordoned, node-2", "click #nodeDrain", f"await {loss}",
+                  "picture plan",
                   "click #planBegin", "await Take these sites down?", "type node-2", "picture consent",
                   "click #confirmButton", "await #taskPane", "go overview", "await Uncordon node-", "picture incident",
                   "click button Uncordon node-", "click #submitButton", "await The node is schedulable")
