@@ -330,7 +330,8 @@ class Commands:
         if variant == "plain":
             entries = self.now.deleted[:1] if self.now.state == ABSENT else []
         else:
-            entries = [each for each in self.now.deleted if each["directories"] and "db" in self.now.claims]
+            entries = [each for each in self.now.deleted
+                       if "PersistentVolumeClaim/db" in each["objects"] and "db" in self.now.claims]
         return next((each["id"] for each in entries if each["id"] in self.model.removals), "")
 
     def do_undelete(self, variant: str) -> Command:
