@@ -17,7 +17,8 @@ from kernel_host import KernelHost
 from qdtest import main, wait_for
 from stock_host import log, on_each
 
-PROGRAMS = ("busybox", "drbd-utils", "haproxy", "iperf3", "kubernetes-client", "sockperf", "wireguard-tools")
+PROGRAMS = ("busybox", "drbd-utils", "haproxy", "iperf3", "kubernetes-client", "openssl", "sockperf",
+            "wireguard-tools")
 SITES = ("pod", "unit", "host-network")
 PAGES = {name: f"page-{secrets.token_hex(12)}" for name in SITES}
 COOKIES = {name: f"cookie-{secrets.token_hex(12)}" for name in SITES}
