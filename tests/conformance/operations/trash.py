@@ -115,7 +115,7 @@ class Mistakes(TrashCase):
         uid = self.wait_ready("db-0", self.ns)["metadata"]["uid"]
         self.api.delete("PersistentVolumeClaim", "data-db-0", self.ns)
         self.assertIn(f"qdctl trash restore {self.claim}", self.wait_problem("volume.deleted")[0]["remedy"])
-        drain = self.cluster.ctl("node", "drain", self.HOME, check=False)
+        drain = self.cluster.ctl("node", "drain", self.HOME, "--yes", check=False)
         self.assertEqual(drain.returncode, 1)
         self.assertIn(f"qdctl trash restore {self.claim}", drain.stderr)
         self.restore(self.claim)
