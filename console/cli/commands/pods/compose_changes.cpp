@@ -6,6 +6,7 @@
 #include "console/cli/core/compose_words.h"
 #include "console/cli/core/confirm.h"
 #include "console/cli/core/workload_output.h"
+#include "console/client/app_orders/client_target.h"
 #include "console/client/app_orders/compose_host.h"
 #include "console/client/app_orders/project_origin.h"
 #include "console/client/app_sources/pipeline.h"
@@ -23,6 +24,7 @@
 #include "shared/protocol/application/databases.h"
 #include "shared/protocol/application/settings.h"
 #include "shared/protocol/application/workloads.h"
+#include "shared/protocol/planning/history.h"
 
 #include <QDir>
 #include <QProcessEnvironment>
@@ -273,13 +275,19 @@ struct ProjectChange {
     {
         QD_CO_TRY(co_await pull(pulledServices("IfNotPresent"), false));
         QD_CO_TRY(co_await checkDatabases(services));
+        deploy::ClientTarget cluster(client, project.ns);
+        QD_CO_TRY_ASSIGN(status, co_await deploy::readStatus(&cluster, planned.plan.application));
+        const kube::StringMap pins = kube::stringMapAt(*status, "pulled");
+
         QList<deploy::Change> workloads = planned.plan.changes;
         workloads.removeIf(std::not_fn(changesWorkload));
         planned.plan.changes.removeIf(changesWorkload);
         const deploy::Options options{.rollsBack = false};
         QD_CO_TRY(co_await execute(planned, options));
         for (const deploy::Change &change : std::as_const(workloads)) {
-            auto applying = client.apply(applications::asStopped(change.object));
+            QJsonObject workload = applications::asStopped(change.object);
+            deploy::pinImages(workload, pins);
+            auto applying = client.apply(workload);
             QD_CO_TRY(co_await applying);
         }
         co_return {};
