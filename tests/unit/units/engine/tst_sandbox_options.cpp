@@ -259,7 +259,7 @@ private Q_SLOTS:
     void whatIsNotObeyedIsSaidOrRefused()
     {
         World world;
-        const QString service = "[Service]\nExecStart=/bin/true\n";
+        const QByteArray service = "[Service]\nExecStart=/bin/true\n";
         world.file(
             "a.service", service + "LogNamespace=a\nIPAccounting=no\nPAMName=systemd-user\n");
         QCOMPARE((*world.manager.load(QStringLiteral("a.service")))->load, LoadState::Loaded);
