@@ -154,9 +154,9 @@ Task<QString> NativeLibrary::replacementOf(QString name, QString pin)
     const QString replacement = pinOf(pulled->name, pulled->digest);
     if (pulled->replaces.contains(digests.first()) || pulled->replaces.contains(digests.last()))
         co_return replacement;
-    // An image that came here after the pull is newer. Of one that was never here, only the
-    // registry knows: it is older if the tag still means what the user has pulled.
-    if (!pulled->isRequested || m_store.roots().contains(digests.first()))
+    // Of an image that was not here at the pull, only the registry knows: it is older if the tag
+    // still means what the user has pulled.
+    if (!pulled->isRequested)
         co_return QString();
     const auto current = co_await m_puller.currentManifest(*reference);
     if (!current || *current != pulled->manifest)

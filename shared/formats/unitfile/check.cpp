@@ -240,6 +240,8 @@ std::optional<Problem> checkOption(const QString &unit, const Option &option)
                                   .arg(option.name, option.section));
     if (option.value.isEmpty() || kind->isEmpty())
         return std::nullopt;
+    if (option.name == u"PrivateTmp" && option.value == u"disconnected") // of systemd 257
+        return std::nullopt;
     if (kind == u"COMMAND") {
         const Expand expand = [&unit](const QString &text) { return tryExpand(unit, text); };
         if (const auto commands = parseCommands(option.value, expand); !commands)

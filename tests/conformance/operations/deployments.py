@@ -472,7 +472,7 @@ class TwoNodes(DeploymentCase):
     def test_only_a_deployment_picks_up_an_import(self) -> None:
         def deploy() -> str:
             job = workload("Job", "job", container(script="cat /text", image="mine:1"))
-            nightly = {**manifest("CronJob", "nightly"),
+            nightly = {"apiVersion": "batch/v1", "kind": "CronJob", "metadata": {"name": "nightly"},
                        "spec": {"schedule": "@yearly", "jobTemplate": {"spec": job["spec"]}}}
             self.deploy([self.on_node("node-1", image="mine:1"), nightly])
             return self.shell("cat /text")
