@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/protocol/deployment/plain_values.h"
 
+#include "shared/base/hidden_words.h"
 #include "shared/base/string_utils.h"
 
 #include <QRegularExpression>
@@ -44,7 +45,7 @@ bool mayBeCredential(const QString &name, QString value)
 
 kube::StringMap plainValuesOf(const QJsonObject &secret, const Application &application)
 {
-    if (!matchesWhole(nameOf(secret), "Secret/.*-env") ||
+    if (!matchesWhole(nameOf(secret), "Secret/.*-(env|words)") ||
         kube::stringAt(application.input, "definition.source.kind") != u"compose")
         return {};
 
@@ -56,7 +57,10 @@ kube::StringMap plainValuesOf(const QJsonObject &secret, const Application &appl
         const QRegularExpression literal(
             R"(\b)" + QRegularExpression::escape(name) + R"(["']?[:=] *["']?)" +
             QRegularExpression::escape(value));
-        if (!mayBeCredential(name, value) && written.contains(literal))
+        // An operator must see how a command changes, and a log without its words is unreadable.
+        const bool isWord = name.startsWith(kHiddenWordPrefix);
+        if (isWord ? written.contains(value)
+                   : !mayBeCredential(name, value) && written.contains(literal))
             plain.insert(name, value);
     }
     return plain;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/base/hidden_words.h"
 #include "shared/formats/kube/docker_view.h"
 #include "shared/formats/kube/json.h"
 #include "shared/protocol/planning/history.h"
@@ -46,7 +47,8 @@ replacedSecretWarnings(const QList<QJsonObject> &kept, const QList<QJsonObject> 
         const kube::StringMap old = kube::stringMapAt(secret, "data");
         QStringList keys = old.keys();
         keys.removeIf([&](const QString &key) {
-            return old[key] == data.value(key, QString::fromLatin1(texts[key].toUtf8().toBase64()));
+            return key.startsWith(kHiddenWordPrefix) || // they shift with each edit of a command
+                   old[key] == data.value(key, QString::fromLatin1(texts[key].toUtf8().toBase64()));
         });
         if (!keys.isEmpty())
             warnings += nameOf(secret) + " was kept with the volumes, and this replaces its " +

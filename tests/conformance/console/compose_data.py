@@ -47,7 +47,7 @@ class OneNode(DataCase):
         self.compose("up")
         self.shell("app", "echo 1 | tee /keep/a /photos/a")
         self.compose("down")
-        self.assertEqual(self.names("Secret"), ["app-env"])
+        self.assertEqual(self.names("Secret"), ["app-env", "app-words"])
         self.assertIn("replaces its V", self.compose("up", "--dry-run", V="2"))
         self.compose("down", "-v", EXT="true")
         self.assertEqual((self.names(), self.names("Secret")), (["keep", "project-directories"], []))

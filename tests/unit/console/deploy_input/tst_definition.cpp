@@ -467,6 +467,17 @@ private Q_SLOTS:
             R"({"TITLE":"My shop","WORKERS":"4"})");
     }
 
+    void aPlanShowsTheWrittenWordsOfACommand()
+    {
+        Shop shop;
+        const QString text = "services:\n  web:\n    image: web:1\n    restart: always\n"
+                             "    command: serve ${WORD}\n";
+        QVERIFY(shop.up(shop.files("a", {{"compose.yaml", text}, {".env", "WORD=sesame"}})));
+        QCOMPARE(
+            deploy::plainValuesOf(shop.object("Secret/web-words"), shop.history[0].application),
+            kube::StringMap({{"QUARTERDECK_WORD_0", "serve"}}));
+    }
+
     void aVersionIsNoCredential()
     {
         Shop shop;
