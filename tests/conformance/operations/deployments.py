@@ -478,7 +478,8 @@ class TwoNodes(DeploymentCase):
             return self.shell("cat /text")
 
         def output_of_a_job(name: str) -> str:
-            self.kubectl("-n", self.ns, "create", "job", name, "--from=cronjob/nightly")
+            stored = self.api.call("GET", f"/apis/batch/v1/namespaces/{self.ns}/cronjobs/nightly")
+            self.api.create(manifest("Job", name, None, self.ns, spec=stored["spec"]["jobTemplate"]["spec"]))
             self.kubectl("-n", self.ns, "wait", "--for=condition=complete", f"job/{name}")
             return self.kubectl("-n", self.ns, "logs", f"job/{name}").stdout.strip()
 
