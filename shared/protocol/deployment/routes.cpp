@@ -7,11 +7,6 @@
 namespace qd::deploy {
 namespace {
 
-bool changesSpec(const Change &change)
-{
-    return isWrite(change) && change.before["spec"] != change.after["spec"];
-}
-
 /// Other routes are not probed, so that a site that is down can still get a password.
 bool changesBackend(const Change &ingress, const QList<Change> &changes)
 {
@@ -20,9 +15,11 @@ bool changesBackend(const Change &ingress, const QList<Change> &changes)
         for (const QJsonObject &path : kube::objectsAt(rule, "http.paths"))
             services += "Service/" + kube::stringAt(path, "backend.service.name");
     }
-    return changesSpec(ingress) || std::ranges::any_of(changes, [&](const Change &other) {
+    const bool changesRules =
+        kube::arrayAt(ingress.before, "spec.rules") != kube::arrayAt(ingress.object, "spec.rules");
+    return changesRules || std::ranges::any_of(changes, [&](const Change &other) {
                return restartsPods(other) ||
-                      (changesSpec(other) && services.contains(nameOf(other.object)));
+                      (isWrite(other) && services.contains(nameOf(other.object)));
            });
 }
 

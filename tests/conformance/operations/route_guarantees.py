@@ -265,8 +265,10 @@ class Guarantees(RouteCase):
 
         self.kubectl("annotate", "service", "own", "quarterdeck/backend-name=own.test")  # no public CA has signed it
         self.wait_row("ingress routes", host="own.test", state="Active")
-        wait_for(lambda: self.status()["ready"], 30, "the nodes have loaded their CAs")
-        self.assertEqual(self.fetch("own.test").code, 503)
+        self.assertNotEqual(self.fetch("own.test").code, 200)
+        self.responds(503, "own.test")
+        self.assertIn("verifyhost own.test", self.space.sh("cat /run/quarterdeck/ingress/haproxy.cfg"))
+        self.assertTrue(self.status()["ready"])
 
 
 if __name__ == "__main__":

@@ -233,6 +233,16 @@ QString backendName(const Route &route, Backend backend, bool hasRules)
     return digestOf(kFormat.encode(Route{route.host, route.path, route.exact, backend}));
 }
 
+/// A running server keeps its options, so another way to verify it needs another backend.
+QString trustSuffix(const Backend &backend, const kube::State &state)
+{
+    const Trust trust = trustOf(backend, state).value_or(Trust());
+    QByteArray text = trust.name.toLatin1();
+    for (const QSslCertificate &certificate : trust.pinned)
+        text += certificate.toPem();
+    return trust.verifies() ? u'-' + digestOf(text) : QString();
+}
+
 QString backendSection(
     Configuration &configuration, const QString &name, const Backend &backend, int httpsPort,
     const QStringList &rules)
@@ -330,7 +340,7 @@ QString detourServers(
     return lines;
 }
 
-/// Returns the lines that it adds to the backend's section.
+/// Returns the lines of its detours.
 QString addPool(
     Configuration &configuration, const QString &name, const QString &host, const Backend &backend,
     const kube::State &state, const NodeNetwork &network)
@@ -351,8 +361,7 @@ QString addPool(
         if (!each.node.isEmpty() && each.node == network.nodeName)
             pool.local += each.address + u':' + QString::number(each.port);
     }
-    // A running server keeps its options, so these must be in the section, which causes a reload.
-    QString lines = verification->isEmpty() ? QString() : "  #" + *verification + u'\n';
+    QString lines;
     for (const QString &server : serversOf(backend, state).value_or(QStringList())) {
         const auto detour = network.detours.gateways.find({service, server});
         if (detour == network.detours.gateways.end())
@@ -426,14 +435,16 @@ Result<Configuration> render(
     for (const Route &route : table.routes) {
         QString verifier;
         if (route.verifier) {
-            verifier = "verifier-" + backendName(route, *route.verifier, false);
+            verifier = "verifier-" + backendName(route, *route.verifier, false) +
+                       trustSuffix(*route.verifier, state);
             if (!sections.contains(verifier))
                 sections[verifier] =
                     QString(kVerifierSection).arg(verifier) +
                     addPool(result, verifier, route.host, *route.verifier, state, network);
         }
         const QStringList lines = rules.of(route, verifier);
-        const QString name = backendName(route, route.backend, !lines.isEmpty());
+        const QString name =
+            backendName(route, route.backend, !lines.isEmpty()) + trustSuffix(route.backend, state);
         result.pools[name].routes << route.host + route.path;
         hosts.insert(route.host, route.host);
         (route.exact ? exact : prefixes).insert(route.host + u'|' + route.path, name);
