@@ -140,7 +140,7 @@ class Files(FilesCase):
     @proves()
     def test_7_roles(self) -> None:
         for role, words in (("viewer", ["files", "shop/data"]), ("viewer", ["get", "shop/data", "tool"]),
-                            ("operator", ["delete", self.first])):
+                            ("operator", ["delete", "--yes", self.first])):
             self.assertIn("role", self.as_role(role, "backup", *words).stderr)
         self.assertEqual(self.as_role("operator", "backup", "get", "shop/data", "docs/note").returncode, 0)
         self.assertRegex(self.ctl("audit").stdout, r"backup.readFile.*shop/data.*docs/note")
