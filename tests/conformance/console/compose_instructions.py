@@ -48,6 +48,18 @@ class Instructions(DataCase):
             self.assertIn(error, self.compose("run", "-v", mount, "app", "true", status=1))
 
     @proves()
+    def test_a_finished_service_runs_again_on_changed_files_in_place(self) -> None:
+        job = {"image": "busybox", "command": ["sh", "-c", "ls /steps >>/out/log"],
+               "volumes": ["./steps:/steps:ro", "./out:/out"]}
+        web = {**SERVER, "depends_on": {"job": {"condition": "service_completed_successfully"}}}
+        self.write({"steps/compose.yaml": json.dumps({"services": {"job": job, "web": web}}), "steps/steps/a": ""})
+        self.on_node("-f", "steps/compose.yaml", "up", "--in-place")
+        self.write({"steps/steps/b": ""})
+        for _ in range(2):
+            self.on_node("-f", "steps/compose.yaml", "up")
+            self.assertEqual(self.path("steps/out/log").read_text().split(), ["a", "a", "b"])
+
+    @proves()
     def test_directories_in_place(self) -> None:
         project = self.neighbour("photos", "./in:/in", "./out:/out")
         self.write({"photos/in/a": "a"})
