@@ -8,7 +8,7 @@
 #include "agent/operations/deployments/load_pod.h"
 #include "agent/operations/volumes/assignment.h"
 #include "agent/operations/volumes/replacements.h"
-#include "shared/formats/kube/compose_pod.h"
+#include "shared/formats/kube/compose_runtime.h"
 #include "shared/formats/kube/compose_sharing.h"
 #include "shared/protocol/application/workloads.h"
 #include "shared/protocol/deployment/claims.h"
@@ -227,6 +227,8 @@ struct DatabaseSurvey {
         const kube::ObjectPtr claim = state().find({kube::kinds::kClaim, app.ns, name});
         if (!claim)
             co_return fail(deploy::kNoCopy, "its data is not in a volume");
+        if (!kube::composepod::borrowedClaimsOf(deploy::podOf(side.workload)).isEmpty())
+            co_return fail(deploy::kNoCopy, "its data may be in another service's volumes");
         if (!kube::annotationOf(claim->json, kube::sharing::kWith).isEmpty())
             co_return fail(deploy::kNoCopy, "other projects write to the volume " + name);
         if (!deploy::isScalable(side.workload) || applications::replicasOf(side.workload) > 1)

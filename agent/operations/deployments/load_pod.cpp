@@ -5,7 +5,7 @@
 #include "agent/operations/deployments/load_pod.h"
 
 #include "shared/formats/kube/compose_addresses.h"
-#include "shared/formats/kube/compose_options.h"
+#include "shared/formats/kube/compose_runtime.h"
 #include "shared/protocol/application/workloads.h"
 #include "shared/protocol/deployment/record.h"
 
@@ -25,17 +25,14 @@ run=$0
 fail() { echo "Error: $1"; exit 1; }
 trap 'fail "its pod was stopped"' INT TERM
 "$@" >$run/server.log 2>&1 &
-server=$! client=none seen=none idle=0
+server=$! idle=0
 until [ -e $run/confirmed ]; do
     kill -0 $server 2>/dev/null || {
         tail -n 8 $run/server.log
         fail 'the server does not run on a copy, without a network and its other volumes; try --in-place'
     }
     [ ! -e $run/abandoned ] || fail 'the client has abandoned the load'
-    [ ! -s $run/client ] || read -r client <$run/client
-    if [ "$client" != "$seen" ] || kill -0 "$client" 2>/dev/null; then
-        seen=$client idle=0
-    fi
+    [ ! -e $run/alive ] || { rm $run/alive; idle=0; }
     [ $((idle += 1)) -le 100 ] || fail 'the client has been gone for 20 s'
     sleep 0.2
 done
@@ -111,6 +108,17 @@ QJsonArray mountsOnCopy(const UpgradeSide &database, QJsonArray &podVolumes)
     return mounts;
 }
 
+/// Without those that keep a pod from starting on an older node. No such node is left.
+QJsonArray loadVariableSourcesOf(const QJsonObject &container)
+{
+    QJsonArray sources;
+    for (const QJsonObject &each : kube::objectsAt(container, "envFrom")) {
+        if (stringAt(each, "configMapRef.name") != QLatin1String(kube::composepod::kSettingsGuard))
+            sources += each;
+    }
+    return sources;
+}
+
 /// The service's options of Docker, without a network.
 QString isolatedOptionsOf(const QJsonObject &model)
 {
@@ -118,6 +126,7 @@ QString isolatedOptionsOf(const QJsonObject &model)
     for (const auto &key : kube::composepod::kGuardedOptions)
         options.remove(key);
     options.remove(u"healthcheck");
+    options.remove(QLatin1String(kube::composepod::kLendsVolumes));
     options["noNetwork"] = true;
     return QString::fromUtf8(kube::toCompactJson(options));
 }
@@ -136,10 +145,10 @@ QJsonObject loadPodOf(const QString &name, const UpgradeSide &database)
         {"imagePullPolicy", "IfNotPresent"},
         {"command",
          kube::composepod::escaped({"sh", "-c", kServeCopyScript, deploy::kLoadDirectory})},
+        {"envFrom", loadVariableSourcesOf(service)},
         {"args", serverWordsOf(service, database.traits)},
         {"volumeMounts", mountsOnCopy(database, volumes)}};
-    for (const char *field :
-         {"image", "env", "envFrom", "workingDir", "resources", "securityContext"})
+    for (const char *field : {"image", "env", "workingDir", "resources", "securityContext"})
         kube::setAt(server, field, kube::valueAt(service, field));
 
     const QJsonObject copier =
@@ -151,8 +160,10 @@ QJsonObject loadPodOf(const QString &name, const UpgradeSide &database)
         kube::setAt(pod, field, kube::valueAt(model, field));
     kube::setEntry(
         pod, "metadata.annotations", kube::composepod::kOptions, isolatedOptionsOf(model));
-    if (const QString user = kube::annotationOf(model, "quarterdeck/user"); !user.isEmpty())
-        kube::setEntry(pod, "metadata.annotations", "quarterdeck/user", user);
+    for (const char *key : {"quarterdeck/user", kube::composepod::kSeccompProfile}) {
+        if (const QString value = kube::annotationOf(model, key); !value.isEmpty())
+            kube::setEntry(pod, "metadata.annotations", key, value);
+    }
     return pod;
 }
 

@@ -15,8 +15,7 @@ constexpr qsizetype kMaxToolOutputBytes = 4 << 10;
 /// deploy::kLoadDirectory, which exists only in the pod of a load.
 constexpr const char *kDumpScript = R"sh(
 set -e
-[ ! -d "$0" ] || echo $$ >"$0/client"
-case $1 in confirmed | abandoned) exec touch "$0/$1" ;; esac
+case $1 in alive | confirmed | abandoned) exec touch "$0/$1" ;; esac
 value() { # of the first of these variables that is set, itself or as a file
     for name; do
         eval "text=\${$name:-} file=\${${name}_FILE:-}"

@@ -13,7 +13,8 @@ struct DatabaseShell {
 
     QString service() const { return serviceNameOf(workload); }
     /// The arguments are one of the script's verbs: "probe", "clients", "dump", "load" with its
-    /// own, "confirmed" or "abandoned". If the tool fails, the error has the code kToolFailed.
+    /// own, "alive", "confirmed" or "abandoned". If the tool fails, the error has the code
+    /// kToolFailed.
     Task<> run(files::RemoteCommand command) const;
     Task<QStringList> lines(QString verb) const;
 };

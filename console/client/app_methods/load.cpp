@@ -19,6 +19,7 @@ namespace {
 
 constexpr qint64 kDumpPieceBytes = 64 << 10;
 constexpr std::chrono::milliseconds kCopyProbePause{250};
+constexpr std::chrono::seconds kHeartbeatPause{2};
 
 QByteArray readWholeLines(QFile &file, qint64 leastBytes)
 {
@@ -92,6 +93,15 @@ Task<> awaitCopy(DatabaseShell copy, int timeoutSeconds)
     }
 }
 
+/// Without these, the pod gives up, so a client that is suspended or cut off keeps no site down.
+Task<> sendHeartbeats(DatabaseShell copy)
+{
+    for (;;) {
+        ignore(co_await copy.lines("alive")); // the pod may not run yet
+        co_await sleepFor(kHeartbeatPause);
+    }
+}
+
 /// Sets `*problem` before the order can end because of it.
 Task<> feedCopy(
     DatabaseShell copy, QFile *file, DumpFrame frame, int timeoutSeconds, Result<void> *problem)
@@ -121,7 +131,7 @@ Response loadIntoCopy(Target *target, DatabaseShell database, QFile *file, DumpF
 {
     const Objects services = Objects(1, database.workload) + writersBeside(target, database);
     Result<void> fed;
-    std::optional<QObject> feeding; // its destruction cancels the task
+    std::optional<QObject> feeding; // its destruction cancels the tasks
     deploy::Observer observer{target->progress};
     observer.changed = [&](const deploy::Deployment &state) {
         if (feeding || state.phase != deploy::phase::kLoading)
@@ -132,6 +142,7 @@ Response loadIntoCopy(Target *target, DatabaseShell database, QFile *file, DumpF
             files::podRunner(target->client, target->ns, pod, deploy::kLoadContainer)};
         feedCopy(copy, file, frame, target->timeoutSeconds(), &fed)
             .spawn(&feeding.emplace(), [](const Result<void> &) {});
+        sendHeartbeats(copy).spawn(&*feeding, [](const Result<void> &) {});
     };
     deploy::ClientTarget here(target->client, target->ns);
     const deploy::Application application{target->ns, target->name};

@@ -76,8 +76,8 @@ struct DatabaseUpgrade {
 
 /// The pod of a load serves the copy in this container, and the client runs the dump there.
 inline constexpr QLatin1String kLoadContainer("copy");
-/// In that container. The client writes its process ID to "client", and then creates "confirmed"
-/// or "abandoned". Without a process of the client for a while, the load is abandoned too.
+/// In that container. The client keeps creating the file "alive" there, and in the end "confirmed"
+/// or "abandoned".
 inline constexpr QLatin1String kLoadDirectory("/.quarterdeck-load");
 inline QString loadPodNameOf(const QString &service, const QString &commandId)
 {

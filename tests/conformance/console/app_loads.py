@@ -51,7 +51,7 @@ class Postgres(DatabaseCase):
         file = self.file("slow.sql", "DELETE FROM orders;\n\\! touch /tmp/deleted\nSELECT pg_sleep(10);\n")
         client = subprocess.Popen([program("qdctl"), "--config", self.config_directory(), "app", "load", name, file],
                                   stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
-        self.addCleanup(client.communicate)
+        self.enterContext(client)
         self.addCleanup(client.kill)
         return client
 
@@ -108,7 +108,10 @@ class Dumps(Postgres):
 
     @proves()
     def test_our_own_dump_loads_with_read_only_and_template_databases(self):
-        self.create("own", volumes=[])  # its data is in the image's volume
+        # The cluster has to find the data without a mount, and the server's words in a Secret.
+        self.create("own", volumes=["/pgdata"], command=["postgres", "-c", "work_mem=5MB"],
+                    post_start=[{"command": "true"}],
+                    environment={"POSTGRES_USER": "shop", "POSTGRES_PASSWORD": "sesame", "PGDATA": "/pgdata"})
         self.sql("own", "CREATE DATABASE template_postgis IS_TEMPLATE true;" + READ_ONLY_DATABASE)
         dump = self.qdctl("app", "dump", "own").stdout
         self.sql("own", "INSERT INTO orders VALUES (1)")
@@ -154,6 +157,13 @@ class Failures(Postgres):
         client = self.start_slow_load("cut")
         client.send_signal(signal.SIGINT)
         self.await_end("cut")
+        self.assertEqual(self.ids("cut"), {0})
+
+        client = self.start_slow_load("cut")
+        client.send_signal(signal.SIGSTOP)
+        self.await_end("cut")
+        client.send_signal(signal.SIGCONT)
+        self.assertIn("The data is unchanged", client.communicate(timeout=200)[1])
         self.assertEqual(self.ids("cut"), {0})
 
         client = self.start_slow_load("cut")
