@@ -63,17 +63,25 @@ Task<> BackendSwitch::run(QString configKey, api::NetworkBackend request)
         if (const auto able = co_await checkNodes(preflight); !able)
             co_return fail(able.error().during("Cannot switch to " + request.name));
     }
-    for (qsizetype i = 0; !request.force && i + 1 < steps->size(); ++i) {
+    // The last of several steps only stops receiving. A single one moves the nodes' own traffic.
+    const qsizetype movingStep = std::max<qsizetype>(steps->size() - 2, 0);
+    const bool changes = steps->last() != original;
+    for (qsizetype i = 0; changes && !request.force && i <= movingStep; ++i) {
         QD_CO_TRY(co_await replace(configKey, current, steps->at(i)));
         current = steps->at(i);
-        const bool sendsOnTarget = i + 2 == steps->size();
+        const bool sendsOnTarget = i == movingStep;
         const api::NetworkSwitchCheck check{
             QString::fromUtf8(current), false, encrypts, sendsOnTarget};
         if (const auto confirmed = co_await awaitNodes(check); !confirmed) {
+            Result<void> recorded;
+            if (encrypts && sendsOnTarget) // first, or a new leader could try again
+                recorded = co_await recordInterruption(confirmed.error());
             const auto undone = co_await replace(configKey, current, original);
-            const QString outcome =
+            QString outcome =
                 undone ? QString("was rolled back")
                        : QString("could not be rolled back (" + undone.error().text() + u')');
+            if (!recorded)
+                outcome += ", and may be repeated (" + recorded.error().text() + u')';
             co_return fail(confirmed.error().during("The switch failed and " + outcome));
         }
     }
@@ -83,7 +91,7 @@ Task<> BackendSwitch::run(QString configKey, api::NetworkBackend request)
         if (const auto gone = co_await store::write(m_store, forget); !isOkOrKeyNotFound(gone))
             co_return fail(gone.error());
     }
-    if (steps->last() != original) {
+    if (changes) {
         m_events.record(
             {.severity = ClusterEvent::Severity::Info,
              .kind = "network.changed",
@@ -135,6 +143,18 @@ Task<> BackendSwitch::awaitNodes(api::NetworkSwitchCheck check)
         if (checked || deadline.hasExpired())
             co_return checked;
     }
+}
+
+Task<> BackendSwitch::recordInterruption(Error cause)
+{
+    const QByteArray verdict =
+        kInterruptedPrefix +
+        cause.during("A switch to WireGuard failed, and is not repeated").text().toUtf8();
+    const store::KeyEdit edit = [&](const Result<QByteArray> &stored) -> Result<QByteArray> {
+        return stored && *stored == kChosenByAdmin ? *stored : verdict;
+    };
+    const store::EditOptions options{.retryUnknownOutcome = true};
+    co_return co_await store::editKey(m_store, kUnencryptedKey, edit, options);
 }
 
 Task<> BackendSwitch::replace(QString key, QByteArray from, QByteArray to)

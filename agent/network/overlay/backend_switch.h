@@ -11,6 +11,9 @@ namespace qd::network {
 /// switching.
 inline const QString kUnencryptedKey = QStringLiteral("/_qd/network/unencrypted");
 inline constexpr char kChosenByAdmin[] = "chosen";
+/// Precedes the cause if a switch failed after it had moved traffic. Each attempt would interrupt
+/// the cluster again, so only an admin starts the next one.
+inline const QByteArray kInterruptedPrefix = QByteArrayLiteral("interrupted:");
 
 /// The name by which an admin chooses to keep this configuration. "none" without a pod network.
 QString backendNameIn(const QByteArray &config);
@@ -28,6 +31,7 @@ private:
     Task<> checkNode(control::Member node, api::NetworkSwitchCheck check);
     Task<> checkNodes(api::NetworkSwitchCheck check);
     Task<> awaitNodes(api::NetworkSwitchCheck check);
+    Task<> recordInterruption(Error cause);
     Task<> replace(QString key, QByteArray from, QByteArray to);
 
     store::StoreClient &m_store;

@@ -79,6 +79,29 @@ Task<> probePeers(Assignment assignment)
     co_return {};
 }
 
+/// A peer that ignores pings on the LAN too shows nothing about the tunnel.
+Task<> probeNodeAddresses(NodeTraffic traffic)
+{
+    QD_CO_TRY_ASSIGN(
+        tunnelled, co_await ping(traffic.address, traffic.peers, {}, kNodeTrafficMark));
+    QList<Ipv4> silent;
+    for (qsizetype i = 0; i < tunnelled->size(); ++i) {
+        if (!tunnelled->at(i))
+            silent.append(traffic.peers.at(i));
+    }
+
+    QD_CO_TRY_ASSIGN(direct, co_await ping(traffic.address, silent));
+    for (qsizetype i = 0; i < direct->size(); ++i) {
+        if (direct->at(i)) {
+            co_return fail(
+                code::unreachable, "The address " + formatIpv4(silent.at(i)) +
+                                       " replies on the uplink, but not on " + kWireGuardDevice +
+                                       ". Check the firewalls");
+        }
+    }
+    co_return {};
+}
+
 } // namespace
 
 Overlay::Overlay(Setup setup, const UnitLink &units, Publish publish)
@@ -529,6 +552,7 @@ Task<> Overlay::checkSwitch(api::NetworkSwitchCheck check)
     if (check.config.isEmpty())
         co_return {};
     const Assignment assignment = m_applied->assignment;
+    const NodeTraffic traffic = nodeTrafficOf(*m_applied, m_setup.directPorts);
     const auto lease = m_registry->leaseOf(m_setup.machineId);
     if (assignment.configText != check.config.toUtf8() || !lease ||
         lease->holder != holderFor(assignment.config, m_applied->uplink))
@@ -539,6 +563,8 @@ Task<> Overlay::checkSwitch(api::NetworkSwitchCheck check)
         QD_CO_TRY(co_await m_host.checkHandshakes(assignment));
     if (check.probes)
         QD_CO_TRY(co_await probePeers(assignment));
+    if (check.probes && assignment.config.tunnelsNodes())
+        QD_CO_TRY(co_await probeNodeAddresses(traffic));
     co_return {};
 }
 

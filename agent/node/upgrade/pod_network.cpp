@@ -49,6 +49,11 @@ bool PodNetwork::needsEncryption() const
            !config->nodeTraffic.has_value();
 }
 
+bool PodNetwork::wasInterrupted() const
+{
+    return m_verdict.all().value({}).startsWith(network::kInterruptedPrefix);
+}
+
 void PodNetwork::decide(operations::Step &step)
 {
     const qsizetype nodeCount = m_context.agent.membership.members().size();
@@ -59,7 +64,7 @@ void PodNetwork::decide(operations::Step &step)
 
     // The nodes report an unfinished switch. It may be an admin's, and still running.
     const auto config = network::parseNetworkConfig(m_config.all().value({}));
-    if (!needsEncryption() || (config && config->isSwitching))
+    if (!needsEncryption() || (config && config->isSwitching) || wasInterrupted())
         return;
     if (step.monotonicMs < m_nextAttemptMs)
         step.repeatIn(m_nextAttemptMs - step.monotonicMs);
@@ -71,13 +76,13 @@ Task<> PodNetwork::trySwitch()
 {
     const auto switched = co_await switchIfHarmless();
     m_nextAttemptMs = m_context.agent.clock.monotonicMs() + m_backoff.next().count();
-    if (switched || !needsEncryption())
+    if (switched || !needsEncryption() || wasInterrupted())
         co_return {};
 
     const QByteArray cause = switched.error().text().toUtf8();
     if (m_verdict.all().value({}) == cause)
         co_return {};
-    // The condition keeps an admin's choice that has not arrived here yet.
+    // The condition keeps an admin's choice, or an interruption, that has not arrived here yet.
     const auto why =
         store::ifUnchanged(store::putRequest(network::kUnencryptedKey, cause), m_verdict.indexOf());
     co_return co_await operations::commit(m_context.agent.store, why);
@@ -85,6 +90,13 @@ Task<> PodNetwork::trySwitch()
 
 Task<> PodNetwork::switchIfHarmless()
 {
+    // The mirror can lag behind a switch that has just failed.
+    const auto verdict = co_await store::quorumGet(m_context.agent.store, network::kUnencryptedKey);
+    if (!isOkOrKeyNotFound(verdict))
+        co_return fail(verdict.error());
+    if (verdict && verdict->node.value.startsWith(network::kInterruptedPrefix))
+        co_return {};
+
     const bool hasTunnel = network::backendNameIn(m_config.all().value({})) == u"wireguard";
     const auto allowed =
         co_await store::quorumGet(m_context.agent.store, network::kDefaultPrefix + "/allowed");
@@ -107,9 +119,11 @@ QList<HealthProblem> PodNetwork::problems() const
 {
     if (m_verdict.all().isEmpty() || !needsEncryption())
         return {};
+    const QByteArray cause =
+        m_verdict.all().value({}).mid(wasInterrupted() ? network::kInterruptedPrefix.size() : 0);
     HealthProblem problem = health::problemOf(
         "overlay.plain", HealthProblem::Severity::Warning, {"overlay", "overlay"},
-        QString::fromUtf8(m_verdict.all().value({})));
+        QString::fromUtf8(cause));
     const QString backend = network::backendNameIn(m_config.all().value({}));
     if (backend != u"vxlan" && backend != u"wireguard")
         problem.remedy =

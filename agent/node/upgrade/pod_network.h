@@ -7,7 +7,8 @@
 namespace qd::upgrade {
 
 /// Encrypts the traffic between the nodes, if that can hurt nothing. Otherwise health reports why
-/// not, until the cause is gone or an admin chooses plain text.
+/// not, until the cause is gone or an admin chooses plain text. A switch that has interrupted
+/// traffic is not repeated.
 class PodNetwork {
 public:
     explicit PodNetwork(const operations::Context &context);
@@ -21,6 +22,7 @@ public:
 
 private:
     bool needsEncryption() const;
+    bool wasInterrupted() const;
     Task<> trySwitch();
     Task<> switchIfHarmless();
 

@@ -91,6 +91,17 @@ class OnOneLan(PlainCase):
         first.ctl("network", "backend", "wireguard")  # waits for every node
         self.assertEqual(self.tunnelled_source(first.host, second.host, second.host.address), first.host.address)
 
+        refusal = f"INPUT -i flannel-wg -s {first.host.address} -j DROP"
+        second.host.sh(f"iptables -t mangle -I {refusal}")
+        self.set_backend("wireguard")
+        self.expect(lambda: "is not repeated" in self.cause() and self.backend() == {"Type": "wireguard"}, 90,
+                    "the rollback")
+        self.assertIn("but not on flannel-wg", self.cause())
+        self.assertRegex(first.ctl("store", "get", "/_qd/network/unencrypted"), "^interrupted:")
+        second.host.sh(f"iptables -t mangle -D {refusal}")
+        first.ctl("network", "backend", "wireguard")
+        self.expect(lambda: self.backend() == encrypted and not self.cause(), 30, "the admin's attempt")
+
         self.set_backend("host-gw")
         self.expect(lambda: "host-gw" in self.cause(), 30, "a back end that cannot be switched")
         first.ctl("network", "backend", "host-gw")

@@ -109,11 +109,12 @@ private:
 
 } // namespace
 
-Task<PingResults> ping(Ipv4 source, QList<Ipv4> targets, QList<int> sizes)
+Task<PingResults> ping(Ipv4 source, QList<Ipv4> targets, QList<int> sizes, quint32 mark)
 {
     FileDescriptor icmp(socket(AF_INET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_ICMP));
     const SocketAddress from(source);
-    if (!icmp.isValid() || bind(icmp.get(), from.get(), from.size()) != 0) {
+    if (!icmp.isValid() || bind(icmp.get(), from.get(), from.size()) != 0 ||
+        (mark != 0 && setsockopt(icmp.get(), SOL_SOCKET, SO_MARK, &mark, sizeof mark) != 0)) {
         const QString reason = qt_error_string(errno);
         co_return fail(code::io, "Cannot send probes from " + formatIpv4(source) + ": " + reason);
     }

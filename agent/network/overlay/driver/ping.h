@@ -11,6 +11,7 @@ using PingResults = QList<Result<qint64>>;
 
 /// Sends ICMP echo requests from `source`, and repeats the unanswered ones for up to 3 seconds.
 /// `sizes` are those of the IP packets to the first targets; the others get small ones.
-Task<PingResults> ping(Ipv4 source, QList<Ipv4> targets, QList<int> sizes = {});
+/// `mark` is their packet mark, which selects the routing table.
+Task<PingResults> ping(Ipv4 source, QList<Ipv4> targets, QList<int> sizes = {}, quint32 mark = 0);
 
 } // namespace qd::network
