@@ -352,6 +352,16 @@ Findings checkPodNetwork(const Objects &objects)
                  "Its ipBlock will not admit visitors who enter at another node",
                  "Admit all to the published port, and give its Service an address list"};
     }
+    for (const QJsonObject &service : ofKind(objects, u"Service")) {
+        if (hasOtherNodes && kube::isolation::isPublished(service) &&
+            kube::stringAt(service, "spec.externalTrafficPolicy") != u"Local")
+            found +=
+                {"visitor-address", findingNameOf(service),
+                 "Clients that enter at another node, also from the LAN, will come from the public "
+                 "address 192.88.99.200",
+                 "If its program admits clients by address, as pg_hba.conf can, give the port an "
+                 "address list and admit 192.88.99.200 there. Then accept this"};
+    }
     return found;
 }
 

@@ -145,14 +145,18 @@ private Q_SLOTS:
             {objectOf("Namespace", "shop", "'spec': {}"), objectOf("Node", "a", "'spec': {}"),
              objectOf("Node", "b", "'spec': {}"), objectOf("Pod", "web", "'spec': {}", inShop),
              objectOf("Service", "web", kBalancer, inShop), policy("lan", "10.0.0.0/8"),
-             policy("all", "0.0.0.0/0"),
+             policy("all", "0.0.0.0/0"), objectOf("Service", "inner", "'spec': {}", inShop),
+             objectOf(
+                 "Service", "local",
+                 "'spec': {'type': 'NodePort', 'externalTrafficPolicy': 'Local'}", inShop),
              objectOf(
                  "RoleBinding", "maria", "'roleRef': {'name': 'edit'}",
                  inShop + ", 'labels': {'quarterdeck/user': 'maria'}")}};
         QCOMPARE(
             idsOf(facts),
             QStringList(
-                {"confined-network:Namespace/shop", "visitor-address:NetworkPolicy/shop/lan"}));
+                {"confined-network:Namespace/shop", "visitor-address:NetworkPolicy/shop/lan",
+                 "visitor-address:Service/shop/web"}));
 
         facts.objects[0] = objectOf(
             "Namespace", "shop", "'spec': {}", ", 'labels': {'quarterdeck/network': 'open'}");
