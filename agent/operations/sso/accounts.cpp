@@ -38,6 +38,14 @@ Task<> removeBindings(kube::Context cluster, QString account, QMap<QString, QStr
     co_return {};
 }
 
+QList<QJsonObject> objectsInNamespace(const kube::Context &cluster, Kind kind, const QString &ns)
+{
+    QList<QJsonObject> objects;
+    for (const kube::ObjectPtr &object : cluster.state().inNamespace(kind, ns))
+        objects += object->json;
+    return objects;
+}
+
 } // namespace
 
 Task<> prepareNamespace(kube::Context cluster, QString ns, QString role)
@@ -51,6 +59,21 @@ Task<> prepareNamespace(kube::Context cluster, QString ns, QString role)
     QD_CO_TRY_ASSIGN(trial, co_await putObject(cluster, Kind::Namespace, *object, true));
     QD_CO_TRY(require(trial->warnings.isEmpty(), trial->warnings.join("; ")));
     QD_CO_TRY(co_await putObject(cluster, Kind::Namespace, *object));
+    co_return {};
+}
+
+Task<> prepareGrant(kube::Context cluster, QStringList namespaces, QString role)
+{
+    QD_CO_TRY(co_await cluster.cache.sync());
+    for (const QString &ns : std::as_const(namespaces)) {
+        const kube::ObjectPtr stored = cluster.state().find({Kind::Namespace, {}, ns});
+        if (stored)
+            QD_CO_TRY(checkConfinement(
+                stored->json, role, objectsInNamespace(cluster, Kind::Pod, ns),
+                objectsInNamespace(cluster, Kind::NetworkPolicy, ns)));
+    }
+    for (const QString &ns : std::as_const(namespaces))
+        QD_CO_TRY(co_await prepareNamespace(cluster, ns, role));
     co_return {};
 }
 

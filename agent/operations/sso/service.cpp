@@ -152,10 +152,10 @@ private:
         }
         if (grant.group.isEmpty() || !security::roleFromName(grant.role))
             co_return invalid("Expected a group, and the role viewer, operator, admin or none.");
-        if (!grant.namespaces.isEmpty())
+        if (!grant.namespaces.isEmpty()) {
             QD_CO_TRY(kube::confined::checkScope(grant.role, grant.namespaces));
-        for (const QString &ns : std::as_const(grant.namespaces))
-            QD_CO_TRY(co_await prepareNamespace(m_context.kubernetes, ns, grant.role));
+            QD_CO_TRY(co_await prepareGrant(m_context.kubernetes, grant.namespaces, grant.role));
+        }
         settings.grants.append(grant);
         co_return co_await save(*stored, settings);
     }

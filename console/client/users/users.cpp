@@ -31,6 +31,9 @@ const kube::Resource kAccounts{{}, "ServiceAccount",          {}, "serviceaccoun
                                {}, kube::Resource::Namespaced};
 const kube::Resource kBindings{
     {}, "RoleBinding", "rbac.authorization.k8s.io", "rolebindings", {}, kube::Resource::Namespaced};
+const kube::Resource kNamespacePods{{}, "Pod", {}, "pods", {}, kube::Resource::Namespaced};
+const kube::Resource kNamespacePolicies{
+    {}, "NetworkPolicy", "networking.k8s.io", "networkpolicies", {}, kube::Resource::Namespaced};
 
 Task<kubeclient::Written> post(const Kube &server, const QString &path, const Object &body)
 {
@@ -72,7 +75,14 @@ Task<> prepareNamespace(Kube server, QString ns, QString role, bool dryRun)
     const kubeclient::WriteOptions options{.dryRun = dryRun};
     auto write = stored ? server.replace(*object, options) : server.create(*object, options);
     QD_CO_TRY_ASSIGN(written, co_await write);
-    co_return require(written->warnings.isEmpty(), written->warnings.join("; "));
+    QD_CO_TRY(require(written->warnings.isEmpty(), written->warnings.join("; ")));
+    if (!stored || !dryRun)
+        co_return {};
+
+    const kubeclient::Query query{ns};
+    QD_CO_TRY_ASSIGN(pods, co_await server.list(kNamespacePods, query));
+    QD_CO_TRY_ASSIGN(policies, co_await server.list(kNamespacePolicies, query));
+    co_return checkConfinement(*stored, role, pods->items, policies->items);
 }
 
 Task<> removeBindings(Kube server, QString user)

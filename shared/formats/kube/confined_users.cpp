@@ -2,12 +2,27 @@
 #include "shared/formats/kube/confined_users.h"
 
 #include "shared/base/invalid.h"
+#include "shared/formats/kube/isolation.h"
 #include "shared/formats/kube/json.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/pod.h"
 
 #include <QSet>
 
 namespace qd::kube::confined {
+namespace {
+
+bool isInIsolatedApplication(const QJsonObject &pod, const QList<QJsonObject> &policies)
+{
+    StringMap labels = stringMapAt(pod, "metadata.labels");
+    labels.insert(isolation::kMarker, isolation::kVersion);
+    return std::ranges::any_of(policies, [&labels](const QJsonObject &policy) {
+        const auto selector = Selector::fromLabelSelector(objectAt(policy, "spec.podSelector"));
+        return isolation::isMarked(policy) && selector && selector->matches(labels);
+    });
+}
+
+} // namespace
 
 Result<void> checkScope(const QString &role, const QStringList &namespaces)
 {
@@ -40,6 +55,27 @@ Result<QJsonObject> preparedNamespace(QJsonObject stored, const QString &ns, con
         setEntry(stored, "metadata.labels", kNetworkLabel, kConfinedNetwork);
     setAt(stored, "metadata.name", ns);
     return stored;
+}
+
+Result<void> checkConfinement(
+    const QJsonObject &stored, const QString &role, const QList<QJsonObject> &pods,
+    const QList<QJsonObject> &policies)
+{
+    if (role == u"viewer" || stringMapAt(stored, "metadata.labels").contains(kNetworkLabel))
+        return {};
+    const auto losesReach = std::ranges::find_if(pods, [&policies](const QJsonObject &pod) {
+        return !isPodTerminal(pod) && !boolAt(pod, "spec.hostNetwork") &&
+               !isInIsolatedApplication(pod, policies);
+    });
+    if (losesReach == pods.end())
+        return {};
+    return invalid(
+        QString("With an operator, the pods of %1, such as %2, would no longer reach other "
+                "namespaces and the nodes. Choose first: kubectl label namespace %1 %3=%4, or "
+                "%3=%5 to keep their reach.")
+            .arg(
+                stringAt(stored, "metadata.name"), stringAt(*losesReach, "metadata.name"),
+                kNetworkLabel, kConfinedNetwork, kOpenNetwork));
 }
 
 QJsonObject accountOf(

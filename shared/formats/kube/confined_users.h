@@ -22,6 +22,11 @@ Result<void> checkScope(const QString &role, const QStringList &namespaces);
 /// and with kNetworkLabel if it may create pods.
 /// `stored` is empty for a missing namespace, and the result is empty if nothing has to change.
 Result<QJsonObject> preparedNamespace(QJsonObject stored, const QString &ns, const QString &role);
+/// Refuses if preparedNamespace() would confine pods that may depend on the rest of the cluster.
+/// Those of an isolated application pass. `pods` and `policies` are those of the namespace.
+Result<void> checkConfinement(
+    const QJsonObject &stored, const QString &role, const QList<QJsonObject> &pods,
+    const QList<QJsonObject> &policies);
 /// The annotations are only for listings; the bindings and the token decide.
 QJsonObject accountOf(
     const QString &user, const QString &role, const QStringList &namespaces,

@@ -138,6 +138,12 @@ class Networks(IsolationCase, IngressCase):
         self.expect("guest.team", "other:8080")
         self.assertEqual(self.app("show", "second", *options)["reach"][0]["from"], ["team/*"])
 
+        self.up("running", {}, web=server(1))
+        self.cluster.ctl("access", "invite", "late", "--role", "operator", "--namespace", "running")
+        self.assertEqual(self.api.get("Namespace", "running")["metadata"]["labels"]["quarterdeck/network"], "confined")
+        self.cluster.ctl("access", "revoke-user", "late")
+        self.compose("-f", "running/compose.yaml", "down")
+
     @proves()
     def test_5_an_application_that_was_open_keeps_its_clients(self) -> None:
         before = self.uids()

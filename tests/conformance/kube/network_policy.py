@@ -204,7 +204,12 @@ class Policy(PolicyCase):
         nodes = [f"guest {each} 9000" for each in self.cluster.node_ips]
         self.expect(["guest db 8080", "guest far 8080", *nodes])
 
-        self.cluster.ctl("access", "invite", "maria", "--role", "operator", "--namespace", "other")
+        invite = ("access", "invite", "maria", "--role", "operator", "--namespace", "other")
+        for words in (invite, ("access", "sso", "grant", "team", "operator", "--namespace", "other")):
+            self.assertRegex(self.cluster.ctl(*words, check=False).stderr, "network=confined, or .*network=open")
+        self.assertNotIn("quarterdeck/network", labels())
+        label("confined")
+        self.cluster.ctl(*invite)
         self.addCleanup(label, "open")
         everything = policy("mine", {}, policyTypes=["Egress"], egress=[{}])
         self.api.create({**everything, "metadata": {"name": "mine", "namespace": "other"}})
