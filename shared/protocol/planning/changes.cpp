@@ -445,6 +445,7 @@ Task<Plan> planChanges(Target *cluster, Application application, ChangeFilter is
     if (isSkipped)
         result.changes.removeIf(isSkipped);
 
+    QD_CO_TRY(co_await checkNodesKnowSettings(cluster, result));
     QD_CO_TRY(co_await checkPodsAreAdmitted(cluster, result));
     QD_CO_TRY(co_await describeDockerAccess(cluster, &result));
     QD_CO_TRY(co_await checkPortsAreFree(cluster, result));

@@ -21,6 +21,9 @@ inline bool startsPods(const Change &change)
 
 /// Creates one pod of each new template as a dry run.
 Task<> checkPodsAreAdmitted(Target *cluster, Plan plan);
+/// A node of 0.5 starts no pod with a setting of compose_runtime.h. Any node counts, because a
+/// leader of 0.5 gives a service that lends its volumes a second claim.
+Task<> checkNodesKnowSettings(Target *cluster, Plan plan);
 /// Of the ports that the plan newly takes on the nodes.
 Task<> checkPortsAreFree(Target *cluster, Plan plan);
 

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/base/release.h"
+#include "shared/formats/kube/compose_runtime.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/quantity.h"
 #include "shared/formats/kube/status.h"
@@ -85,7 +87,54 @@ Task<bool> appliesToController(Target *cluster, Plan plan, QJsonObject before, E
     co_return kube::hasReason(error, "Forbidden") && !text.contains(u"cannot create resource");
 }
 
+bool hasSettingsGuard(const QJsonObject &workload)
+{
+    const QJsonObject container = containersOf(podOf(workload)).value(0);
+    return std::ranges::any_of(kube::objectsAt(container, "envFrom"), [](const QJsonObject &from) {
+        return stringAt(from, "configMapRef.name") ==
+               QLatin1String(kube::composepod::kSettingsGuard);
+    });
+}
+
+bool stopsAtSettingsGuard(const QJsonObject &node)
+{
+    const QString prefix = QStringLiteral("quarterdeck://");
+    const QString runtime = stringAt(node, "status.nodeInfo.containerRuntimeVersion");
+    return runtime.startsWith(prefix) &&
+           releaseOf(runtime.mid(prefix.size())) < QVersionNumber(0, 6);
+}
+
 } // namespace
+
+Task<> checkNodesKnowSettings(Target *cluster, Plan plan)
+{
+    QStringList workloads;
+    for (const Change &change : std::as_const(plan.changes)) {
+        if (restartsPods(change) && hasSettingsGuard(change.object))
+            workloads += nameOf(change.object);
+    }
+    if (workloads.isEmpty())
+        co_return {};
+
+    const QJsonObject type{{"apiVersion", "v1"}, {"kind", "Node"}};
+    const auto nodes = co_await cluster->listAll(type);
+    if (!nodes && kube::hasReason(nodes.error(), "Forbidden"))
+        co_return {};
+    QD_CO_TRY(nodes);
+    QStringList older;
+    for (const QJsonObject &node : *nodes) {
+        if (stopsAtSettingsGuard(node))
+            older += stringAt(node, "metadata.name");
+    }
+    if (older.isEmpty())
+        co_return {};
+    co_return fail(
+        code::conflict,
+        workloads.join(", ") + ": A setting needs 0.6 on every node, but 0.5 runs on " +
+            older.join(", ") + ". Deploy after the upgrade, or remove the setting; " +
+            "such settings are hooks, volumes_from, new anonymous volumes, group names, " +
+            "security_opt and bind options");
+}
 
 Task<> checkPodsAreAdmitted(Target *cluster, Plan plan)
 {

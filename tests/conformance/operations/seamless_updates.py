@@ -267,6 +267,20 @@ class Updates(IngressCase, BothSidesCase):
         self.up("--wait-timeout", "60", mem_limit="100m")
 
     @proves()
+    def test_a_setting_that_an_older_node_lacks_stops_nothing(self) -> None:
+        self.deploy("mixed")
+        self.api.create({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "older"},
+                         "spec": {"unschedulable": True},
+                         "status": {"nodeInfo": {"containerRuntimeVersion": "quarterdeck://0.5.0"}}})
+        hook = {"post_start": [{"command": "true"}]}
+        try:
+            self.assert_refused("Deployment/web: A setting needs 0.6 on every node, but 0.5 runs on older", **hook)
+            self.up("--dry-run", environment={"V": "2"})
+        finally:
+            self.api.delete("Node", "older")
+        self.up("--wait-timeout", "60", **hook)
+
+    @proves()
     def test_a_taken_port_stops_nothing(self) -> None:
         first = self.deploy("first", labels={}, ports=["8082:80", "127.0.0.1:8083:80"])
         first.write({"compose.yaml": {"services": {"renamed": self.service}}})
