@@ -4,6 +4,7 @@
 #include "console/client/app_orders/project_origin.h"
 #include "console/client/compose/host.h"
 #include "shared/formats/kube/compose_mounts.h"
+#include "shared/formats/kube/compose_runtime.h"
 #include "shared/formats/kube/compose_sharing.h"
 #include "shared/formats/kube/docker_view.h"
 #include "shared/formats/kube/drill.h"
@@ -143,17 +144,33 @@ Task<> findOtherDirectories(kubeclient::Client client, QStringList others, compo
     co_return {};
 }
 
-Task<QStringList> traefikViewsIn(kubeclient::Client client, QString ns)
+compose::DeployedService deployedServiceOf(const QJsonObject &workload)
 {
-    auto listing = client.list(kube::resourceOf(kube::Kind::Deployment), {.ns = ns});
-    QD_CO_TRY_ASSIGN(workloads, co_await listing);
-    QStringList views;
-    for (const QJsonObject &workload : std::as_const(workloads->items)) {
-        if (kube::dockerview::isForTraefik(workload))
-            views += kube::dockerview::applicationOf(workload).section(u'/', 1) + u'/' +
-                     stringAt(workload, "metadata.name");
+    using namespace kube::composepod;
+    const QJsonObject pod = podOf(workload);
+    compose::DeployedService service{kube::stringsAt(optionsOf(pod), kAnonymousVolumes)};
+    for (const QJsonObject &mount : kube::objectsAt(containersOf(pod).value(0), "volumeMounts"))
+        service.volumes[stringAt(mount, "mountPath")] = stringAt(mount, "name");
+    return service;
+}
+
+Task<> findWorkloads(kubeclient::Client client, QString ns, compose::Host *host)
+{
+    const kubeclient::Query query{ns};
+    for (const kube::Kind kind : {kube::Kind::Job, kube::Kind::Deployment}) {
+        const auto listed = co_await client.list(kube::resourceOf(kind), query);
+        if (!listed && kind == kube::Kind::Job && kube::hasReason(listed.error(), "Forbidden"))
+            continue;
+        QD_CO_TRY(listed);
+        for (const QJsonObject &workload : listed->items) {
+            const QString name = stringAt(workload, "metadata.name");
+            host->services[name] = deployedServiceOf(workload);
+            if (kind == kube::Kind::Deployment && kube::dockerview::isForTraefik(workload))
+                host->traefikViews +=
+                    kube::dockerview::applicationOf(workload).section(u'/', 1) + u'/' + name;
+        }
     }
-    co_return views;
+    co_return {};
 }
 
 } // namespace
@@ -177,8 +194,7 @@ composeHost(kubeclient::Client client, QString ns, bool hasLocalPaths)
     partners.removeAll(ns);
     if (hasLocalPaths && !partners.isEmpty())
         QD_CO_TRY(co_await findOtherDirectories(client, partners, &host));
-    QD_CO_TRY_ASSIGN(traefikViews, co_await traefikViewsIn(client, ns));
-    host.traefikViews = *traefikViews;
+    QD_CO_TRY(co_await findWorkloads(client, ns, &host));
     QD_CO_TRY_ASSIGN(nodes, co_await visibleObjects(client, resourceOf(Kind::Node)));
     for (const QJsonObject &node : std::as_const(*nodes))
         host.nodes += compose::HostNode{

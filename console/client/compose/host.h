@@ -41,6 +41,12 @@ struct HostNode {
     QMap<QString, QString> labels = {};
 };
 
+/// Where a Deployment or Job has its data now.
+struct DeployedService {
+    QStringList anonymousPaths = {};     ///< those in its own claim
+    QMap<QString, QString> volumes = {}; ///< by mount path; a claim's volume has the claim's name
+};
+
 /// What Docker would know of its host: the cluster, as far as the user can see it.
 struct Host {
     /// Those of the project's namespace and of all that it may share with, the oldest first.
@@ -53,6 +59,7 @@ struct Host {
     QString traefik = {};     ///< the applications that serve this project's labels; usually empty
     /// PROJECT/SERVICE of the namespace's workloads that have the view of docker.sock for Traefik.
     QStringList traefikViews = {};
+    QMap<QString, DeployedService> services = {}; ///< of the namespace, by name
 
     /// By NAMESPACE/NAME; null if there is none.
     const StoredClaim *find(const QString &id) const

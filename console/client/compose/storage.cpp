@@ -219,14 +219,71 @@ bool addTransfer(Workload &w, const Value &source, bool isWritten)
 
 /// Docker makes no difference between an anonymous volume and an image's VOLUME, so both are in the
 /// service's own claim, and declaring one or not keeps its data. Releases up to 0.5 gave each
-/// anonymous volume a claim, which then has the data.
+/// anonymous volume a separate claim. That one can return from a backup, so the deployed workload
+/// decides. After `down`, only the claims are left to decide.
 bool isInOwnClaim(Workload &w, const QString &service, const Value &entry)
 {
     const auto &host = w.context.options.host;
-    const QString earlierClaim = objectName(service + entry["target"].text());
-    return host && !w.context.isPortable && entry["type"].accept("volume") && !entry["source"] &&
-           !w.context.flag(entry["read_only"]) && entry["volume"].isEmpty() &&
-           !host->find(w.context.project.ns + u'/' + earlierClaim);
+    if (!host || !entry["type"].accept("volume") || entry["source"])
+        return false;
+    const QString path = w.context.resolve("", entry["target"].text());
+    const QString own = service + ".volumes-0";
+    const QString separate = objectName(service + entry["target"].text());
+    const DeployedService deployed = host->services.value(service);
+
+    if (w.context.isPortable || w.context.flag(entry["read_only"]) || !entry["volume"].isEmpty()) {
+        if (deployed.anonymousPaths.contains(path))
+            w.context.refuseToDeploy(
+                entry, path + " would lose its data in the claim " + own +
+                           ", which allows neither options nor portable objects; remove those, "
+                           "or use a named volume");
+        return false;
+    }
+    if (deployed.volumes.value(path) == separate)
+        return false;
+    if (!host->find(w.context.project.ns + u'/' + separate))
+        return true;
+
+    const QString remedy = "mount it as the named volume " + separate + ", or delete it";
+    if (host->services.contains(service)) {
+        w.context.warn(entry, path + " does not use the claim " + separate + "; " + remedy);
+        return true;
+    }
+    if (host->find(w.context.project.ns + u'/' + own))
+        w.context.refuseToDeploy(
+            entry, "The data of " + path + " may be in the claim " + own + " or in " + separate +
+                       ". For the latter, " + remedy);
+    return false;
+}
+
+/// Keeps the separate claims of the owner's anonymous volumes that are no longer declared. Docker
+/// does so where the image has a VOLUME, which only a node knows.
+void keepUndeclaredVolumes(Workload &w, const Lender &owner)
+{
+    const auto &host = w.context.options.host;
+    if (!host)
+        return;
+    QSet<QString> named;
+    for (const auto &[key, defined] : w.model["volumes"].fields)
+        named += objectName(defined["name"] ? defined["name"].scalar : key);
+    QStringList declared = kube::stringsAt(w.options, kube::composepod::kAnonymousVolumes);
+    for (const Value &entry : w.model["services"][owner.key]["volumes"].items)
+        declared += w.context.resolve("", entry["target"].scalar);
+
+    const QString service = objectName(owner.key);
+    const DeployedService deployed = host->services.value(service);
+    for (const auto &[path, name] : deployed.volumes.asKeyValueRange()) {
+        if (name != objectName(service + path) || named.contains(name) || declared.contains(path) ||
+            w.mounts.contains(path) || !host->find(w.context.project.ns + u'/' + name))
+            continue;
+        mount(w, w.service.make(path), claim(w, name), owner.isReadOnly);
+        if (service != w.name)
+            continue;
+        w.filledPaths += path;
+        w.context.warn(
+            w.service, path + " of " + w.key + " keeps the claim " + name +
+                           " until compose down; declare that volume to keep it longer");
+    }
 }
 
 void addAnonymousVolume(Workload &w, const Value &target)
@@ -510,9 +567,12 @@ void convertStorage(Workload &w)
     }
     for (const Value &entry : w.service["tmpfs"].list())
         addShortTmpfs(w, entry);
+    keepUndeclaredVolumes(w, {w.key});
     const QList<Lender> lenders = lendersOf(w);
-    for (const Lender &lender : lenders)
+    for (const Lender &lender : lenders) {
         addLentMounts(w, lender);
+        keepUndeclaredVolumes(w, lender);
+    }
     shareOwnClaims(w, lenders);
     if (const Value &node = w.service["x-quarterdeck-node"])
         kube::setEntry(w.pod, "nodeSelector", "kubernetes.io/hostname", node.text());

@@ -332,6 +332,30 @@ private Q_SLOTS:
         QCOMPARE(earlier.count("mountPath:/data,name:a-data"), 2);
     }
 
+    void anAnonymousVolumeStaysWhereItIsDeployed()
+    {
+        const QByteArray file = "volumes: [/data]";
+        Host host{.claims = {{"shop", "a-data"}, {"shop", "a.volumes-0"}}};
+        expectParts(outcomeOn(host, file), {"error", "a.volumes-0 or in a-data"});
+
+        host.services["a"] = {.anonymousPaths = {"/data"}};
+        expectParts(
+            outcomeOn(host, file),
+            {"anonymousVolumes:[/data]", "does not use the claim a-data", "!claimName:a-data"});
+        expectParts(
+            outcomeOn(host, "volumes: [{type: volume, target: /data, volume: {nocopy: true}}]"),
+            {"error", "would lose its data"});
+
+        host.services["a"] = {.volumes = {{"/data", "a-data"}}};
+        expectParts(outcomeOn(host, file), {"claimName:a-data", "!anonymousVolumes", "!warning"});
+        const QString undeclared = outcomeOn(host, "\n  b: {image: i, volumes_from: [a]}");
+        expectParts(undeclared, {"keeps the claim a-data"});
+        QCOMPARE(undeclared.count("mountPath:/data,name:a-data"), 2);
+        for (const char *other :
+             {"tmpfs: [/data]", "volumes: ['a-data:/moved']\nvolumes: {a-data: }"})
+            expectParts(outcomeOn(host, other), {"!mountPath:/data,name:a-data", "!error"});
+    }
+
     void aVolumeWithoutAMountHasOnlyOneWriter()
     {
         const auto project = test::convertTree(
