@@ -478,6 +478,25 @@ private Q_SLOTS:
             kube::StringMap({{"QUARTERDECK_WORD_0", "serve"}}));
     }
 
+    void aPlanMasksAPasswordInACommand()
+    {
+        const StringMap shownByCommand{
+            {"redis-server --requirepass sesame --port 6379",
+             "redis-server --requirepass --port 6379"},
+            {"/bin/serve --password=sesame hunter2", "/bin/serve"},
+            {"redis-cli -a sesame", "redis-cli -a"},
+            {"mysql -psesame", "mysql"},
+            {"sh -c 'redis-cli -a sesame'", "sh -c"},
+            {"sh -c 'sleep 5'", "sh -c sleep 5"}};
+        for (const auto &[command, shown] : shownByCommand.asKeyValueRange()) {
+            Shop shop;
+            QVERIFY(shop.up(kWeb + "    command: " + command));
+            const StringMap plain =
+                deploy::plainValuesOf(shop.object("Secret/web-words"), shop.history[0].application);
+            QCOMPARE(plain.values().join(u' '), shown);
+        }
+    }
+
     void aVersionIsNoCredential()
     {
         Shop shop;
