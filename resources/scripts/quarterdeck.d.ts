@@ -907,8 +907,8 @@ interface ClusterApp extends AppSummary {
     load(options: AppLoadOptions): AppReply & {backup: string};
     /** Writes its source, settings and secrets into a new directory; needs --allow-write. See `cluster.apps.import`. */
     export(options: {directory: string}): AppReply;
-    /** Removes it. `data` is what else goes to the trash; "all" includes a Compose project's directories. */
-    remove(options?: AppWait & {data?: "keep" | "volumes" | "all"}): AppReply;
+    /** Removes it. `data` is what else goes to the trash; "all" includes a Compose project's directories. Deleting a CSI volume needs `yes`. */
+    remove(options?: AppWait & {data?: "keep" | "volumes" | "all", yes?: boolean}): AppReply;
     /** Deploys from a Git repository whenever it changes. */
     follow(options: AppFollowOptions): AppReply;
     /** Stops following Git. */
@@ -973,7 +973,7 @@ interface Apps {
     dump(request: AppName & AppDumpOptions): AppReply & {bytes: number};
     load(request: AppName & AppLoadOptions): AppReply & {backup: string};
     export(request: AppName & {directory: string}): AppReply;
-    remove(request: string | AppName & AppWait & {data?: "keep" | "volumes" | "all"}): AppReply;
+    remove(request: string | AppName & AppWait & {data?: "keep" | "volumes" | "all", yes?: boolean}): AppReply;
     follow(request: AppName & AppFollowOptions): AppReply;
     unfollow(request: string | AppName): AppReply;
     deploykey(request: string | AppName & {replace?: boolean}): {key: string, warnings: string[]};

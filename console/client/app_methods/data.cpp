@@ -2,6 +2,7 @@
 // Backups, removal and the trash.
 #include "console/client/api/snapshot.h"
 #include "console/client/app_methods/target.h"
+#include "console/client/app_sources/lost_volumes.h"
 #include "console/client/app_sources/pipeline.h"
 #include "console/client/app_transfers/one_off.h"
 #include "console/client/compose/compose.h"
@@ -174,6 +175,9 @@ Response removeApplication(Target *target, RemoveRequest request)
     if (app.source == u"compose" && data != u"all")
         removal.keptClaims += compose::kProjectClaim;
     QD_CO_TRY_ASSIGN(plan, co_await definition::planRemoval(target->client, app, removal, false));
+    QD_CO_TRY_ASSIGN(losses, co_await definition::lossesOfRemoval(target->client, *plan));
+    QD_CO_TRY(target->requireConsent(*losses, request.yes));
+
     target->warnings += plan->warnings;
     if (app.source == u"helm")
         target->warnings += QStringLiteral("The chart's hooks were not run");

@@ -239,10 +239,7 @@ Response load(Target *target, LoadRequest request)
             co_return loaded;
         loss.prepend("No copy is possible: " + loaded.error().text() + ". ");
     }
-    const session::Losses losses(loss);
-    QD_CO_TRY(
-        target->consent ? target->consent(losses)
-                        : session::requireConsent(losses, request.yes, session::ConsentBy::Option));
+    QD_CO_TRY(target->requireConsent(session::Losses(loss), request.yes));
     co_return co_await loadInPlace(target, *shell, file, *frame, request.backup);
 }
 

@@ -162,7 +162,8 @@ struct RemoveRequest {
     QString data = "keep"; ///< or "volumes" or "all"
     bool wait = true;
     int timeout = kDefaultTimeout;
-    QD_FIELDS(name, data, wait, timeout)
+    bool yes = false; ///< consents to deleting data that the trash does not keep
+    QD_FIELDS(name, data, wait, timeout, yes)
 };
 
 struct UndeleteRequest {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "console/client/api/consent.h"
 #include "console/client/app_methods/applications.h"
 #include "console/client/app_methods/grouping.h"
 #include "console/client/app_sources/pipeline.h"
@@ -40,6 +41,12 @@ struct Target : Context {
     Result<Objects> services() const;
     Result<QJsonObject> onlyService() const;
     Objects objectsOf(QStringView kind) const;
+    /// From the caller's `consent`, or else from the request's `yes`.
+    Result<void> requireConsent(const session::Losses &losses, bool yes) const
+    {
+        return consent ? consent(losses)
+                       : session::requireConsent(losses, yes, session::ConsentBy::Option);
+    }
 
     template <class Request, class Reply>
     Task<Reply> call(

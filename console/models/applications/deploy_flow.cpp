@@ -3,6 +3,7 @@
 
 #include "console/client/app_orders/sources.h"
 #include "console/client/app_sources/fields.h"
+#include "console/client/app_sources/lost_volumes.h"
 #include "console/client/app_sources/plain_variables.h"
 #include "console/client/app_transfers/project.h"
 #include "console/client/kube/discovery.h"
@@ -272,7 +273,7 @@ void DeployFlow::reset()
     m_task.cancel();
     m_stage = Editing;
     m_error = m_activity = m_backup = QString();
-    m_warnings = m_notices = QStringList();
+    m_warnings = m_notices = m_lostVolumes = QStringList();
     m_needsIngress = m_needsIssuer = m_wantsAbort = false;
     m_deployment = {};
     m_domains.clear();
@@ -423,8 +424,11 @@ Task<> DeployFlow::review(Task<Proposal> planning)
         QD_CO_TRY_ASSIGN(audit, co_await auditRevision(m_kube, m_proposal.plan));
         m_steps += *audit;
     }
-    if (m_isRemoval)
+    if (m_isRemoval) {
+        QD_CO_TRY_ASSIGN(lost, co_await definition::claimsLostBy(m_kube, m_proposal.plan));
+        m_lostVolumes = *lost;
         co_return {};
+    }
     if (key() != m_editedKey && (isUpdate() || !m_proposal.plan.replaces.isEmpty()))
         m_notices += tr("The name is taken: this replaces the application %1. To keep that, go "
                         "back and choose another name.")

@@ -17,6 +17,8 @@ class DeployFlow : public qd::models::FeatureModel {
     /// may have a `sign` (+, ~ or −), a `title` without Kubernetes' names, and `isFolded`.
     Q_PROPERTY(QVariantList steps MEMBER m_steps NOTIFY changed)
     Q_PROPERTY(QStringList deletedVolumes READ deletedVolumes NOTIFY changed)
+    /// Those of them whose data does not reach the trash.
+    Q_PROPERTY(QStringList lostVolumes MEMBER m_lostVolumes NOTIFY changed)
     /// What must not be overlooked before Apply.
     Q_PROPERTY(QStringList notices MEMBER m_notices NOTIFY changed)
     /// The build, upload or phase that is in progress.
@@ -100,6 +102,7 @@ private:
     bool m_needsIngress = false;
     bool m_needsIssuer = false;
     bool m_isRemoval = false;
+    QStringList m_lostVolumes;
     bool m_wantsAbort = false;
     bool m_canUpload = true;
     int m_proposedRevision = 0;

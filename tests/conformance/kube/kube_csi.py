@@ -205,6 +205,31 @@ class Csi(KubeCase):
         wait_for_api(lambda: not self.api.list("VolumeAttachment"), SECONDS, "the volume is detached")
 
     @proves()
+    def test_06_removing_an_application_needs_consent_to_delete_the_data(self):
+        for name, policy in (("erased", "Delete"), ("forced", "Delete"), ("retained", "Retain")):
+            self.static_volume(name, csi={"driver": "nas", "volumeHandle": name}, persistentVolumeReclaimPolicy=policy)
+            self.wait_object("PersistentVolumeClaim", name, lambda each: each["status"]["phase"] == "Bound")
+            volumes = [{"name": "data", **claimed(name)}]
+            self.api.create(workload("Deployment", name, WRITER, replicas=0, pod_spec={"volumes": volumes}))
+            owner = {"metadata": {"annotations": {"app.quarterdeck/owner": f"default/{name}"}}}
+            for kind in ("Deployment", "PersistentVolumeClaim"):
+                self.api.patch(kind, name, owner)
+        project = self.store / "compose.yaml"
+        project.write_text("{name: forced, services: {forced: {image: none}}}")
+        remove = ("app", "remove", "default/erased", "--data", "volumes")
+        down = ("compose", "down", "-f", str(project), "-n", "default", "--volumes")
+
+        for name, words in (("erased", remove), ("forced", down)):
+            refused = self.cluster.ctl(*words, check=False)
+            self.assertEqual(refused.returncode, 1)
+            self.assertRegex(refused.stderr, f"The data in {name} will be deleted permanently.*--yes")
+            self.assertNotIn("deletionTimestamp", self.api.get("PersistentVolumeClaim", name)["metadata"])
+            self.cluster.ctl(*words, "--yes")
+            self.wait_gone("PersistentVolumeClaim", name)
+        self.cluster.ctl("app", "remove", "default/retained", "--data", "volumes")
+        self.wait_gone("PersistentVolumeClaim", "retained")
+
+    @proves()
     def test_07_a_faulty_driver_fails_only_its_own_pods(self):
         self.start_driver("nas", attachRequired=False, fsGroupPolicy="File")
         self.start_driver("nonsense", volumeLifecycleModes=["Ephemeral"])

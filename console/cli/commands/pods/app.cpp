@@ -159,6 +159,9 @@ Task<> runApp(Invocation *run, QString columns)
     const bool listsVariables = verb == u"env" && !request->contains("set") &&
                                 !request->contains("secrets") && !request->contains("unset");
     applications::Context context{run->client()};
+    context.consent = [run](const QStringList &losses) {
+        return obtainConsent(*run, losses, "Delete this data?");
+    };
     if (!run->json())
         context.progress = deployProgress(run);
     const QString operation = listsVariables ? "show" : verb;
@@ -459,7 +462,7 @@ struct AppCommands {
                   "the data to delete too (default: keep)",
                   {},
                   {"keep", "volumes", "all"}},
-                 yes,
+                 consentOption(),
                  noWait,
                  timeout}),
             appApplet(

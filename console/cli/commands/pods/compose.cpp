@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/commands/pods/compose_command.h"
 #include "console/cli/core/compose_words.h"
+#include "console/cli/core/confirm.h"
 #include "console/cli/core/container_options.h"
 #include "console/cli/core/pod_streams.h"
 #include "console/cli/core/workload_output.h"
@@ -352,7 +353,8 @@ QList<Applet> composeApplets()
              {"volumes", {}, "also delete its volumes, except external ones", u'v'},
              {"directories", {}, "with -v, also delete relative directories such as ./data"},
              {"remove-orphans", {}, "has no effect: it is the default without SERVICE"},
-             {"rmi", "WHICH", "only warns that images are kept", {}, {"all", "local"}}})};
+             {"rmi", "WHICH", "only warns that images are kept", {}, {"all", "local"}},
+             consentOption()})};
     return changing + composeContainerApplets() << config;
 }
 

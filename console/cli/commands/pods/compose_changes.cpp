@@ -9,6 +9,7 @@
 #include "console/client/app_orders/client_target.h"
 #include "console/client/app_orders/compose_host.h"
 #include "console/client/app_orders/project_origin.h"
+#include "console/client/app_sources/lost_volumes.h"
 #include "console/client/app_sources/pipeline.h"
 #include "console/client/app_transfers/file_tool.h"
 #include "console/client/app_transfers/image_import.h"
@@ -652,6 +653,8 @@ Task<> composeDown(Invocation *run, compose::Project project)
         down.draft = *opened;
         QD_CO_TRY(down.confirmDeletions(*plan));
     }
+    QD_CO_TRY_ASSIGN(losses, co_await definition::lossesOfRemoval(down.client, *plan));
+    QD_CO_TRY(obtainConsent(*run, *losses, "Delete this data?"));
     const auto done = co_await withStopTimeout(run, project, down.remove(*plan));
     if (!done)
         co_return co_await failWithEvents(run, project.ns, done.error().text());
