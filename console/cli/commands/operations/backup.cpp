@@ -27,6 +27,8 @@ void finishBackupJob(Invocation &run, const QJsonObject &line)
             list += visible(each.toString()) + u'\n';
         message.prepend(list);
     }
+    if (run.applet().words.last() == u"restore")
+        message += "\nThis did not wait for any workload to run; see `qdctl app list`.";
     run.succeed(result, message);
 }
 

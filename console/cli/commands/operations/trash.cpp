@@ -71,7 +71,10 @@ void restoreFromTrash(Invocation &run)
                 for (const QString &note : done.notes)
                     run.out().line(visible(note));
             }
-            run.succeed(api::toMap(done).toJsonObject(), "Restored " + visible(done.name));
+            run.succeed(
+                api::toMap(done).toJsonObject(),
+                "Restored " + visible(done.name) +
+                    "\nThis did not wait for any workload to run; see `qdctl app list`.");
         });
 }
 
