@@ -3,8 +3,11 @@
 #include "console/client/api/snapshot.h"
 #include "console/client/app_methods/target.h"
 #include "console/client/app_methods/timeline.h"
+#include "console/client/app_orders/client_target.h"
+#include "console/client/app_sources/password_check.h"
 #include "shared/protocol/api/methods/events.h"
 #include "shared/protocol/api/methods/volumes.h"
+#include "shared/protocol/planning/passwords.h"
 
 namespace qd::applications {
 
@@ -48,7 +51,23 @@ Task<deploy::Deployment> goTo(Target *target, deploy::Point point)
     deploy::Command command =
         commandFor(*target, deploy::action::kGoTo, target->services().value_or(Objects()));
     command.point = std::move(point);
-    return carryOut(target, command);
+    const auto ended = co_await carryOut(target, command);
+    if (ended || ended.error().code != deploy::kOtherPassword || !command.point.data.kind.isEmpty())
+        co_return ended;
+
+    // The database may have that version's password, and only a client can try it.
+    command.point.hasCheckedLogins = true;
+    deploy::ClientTarget cluster(target->client, target->ns);
+    const deploy::Application application{target->ns, target->name};
+    QD_CO_TRY_ASSIGN(order, co_await deploy::planCommand(&cluster, application, command));
+    const auto accepted =
+        co_await definition::checkPasswords(target->client, order->plan, order->previous.objects);
+    if (!accepted)
+        co_return fail(
+            accepted.error().code,
+            accepted.error().text() +
+                ". Or go back together with the data, with qdctl app revert --what both");
+    co_return co_await carryOut(target, command);
 }
 
 /// Helm's revisions have their Secrets, but only Helm can bring those back.

@@ -106,6 +106,8 @@ QJsonObject Order::encode(int asVersion) const
         {"options", api::toMap(options).toJsonObject()},
         {"previous", toJson(previous)},
         {"expired", old}};
+    if (!rollbackWarning.isEmpty())
+        json.insert(u"rollbackWarning", rollbackWarning);
     if (asVersion == 1)
         return json;
 
@@ -149,6 +151,7 @@ Result<Order> Order::decode(const QJsonObject &json, const QString &ns, const QS
         format};
     order.plan.application.ns = order.previous.ns = ns;
     order.plan.application.name = order.previous.name = name;
+    order.rollbackWarning = kube::stringAt(json, "rollbackWarning");
     if (format > 1)
         QD_TRY(decodeScript(json, order));
     QD_TRY(checkNames(order));

@@ -510,6 +510,8 @@ void conclude(const Order &order, Execution &run, const Result<bool> &outcome, q
         end = run.isIncomplete      ? phase::kFailed
               : run.isRollingBack() ? phase::kRolledBack
                                     : phase::kSucceeded;
+    if (run.isRollingBack() && !order.rollbackWarning.isEmpty())
+        run.deployment.cause += ". " + order.rollbackWarning.left(kMaxCauseLength);
     if (end == phase::kFailed && run.deployment.code != kInterrupted &&
         run.deployment.code != kUnprotected && order.action.isEmpty())
         run.deployment.cause += wayBack(order, run);

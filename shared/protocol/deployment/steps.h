@@ -62,6 +62,7 @@ struct Order {
     QList<Step> script = {};
     /// Set if it restores exactly these claims. Otherwise, it finds those of `options.restoreFrom`.
     DataPoint data = {};
+    QString rollbackWarning = {}; ///< what a rollback would leave broken
 
     /// An agent that knows only version 1 cannot read a later one, and so never runs other steps.
     QJsonObject encode(int asVersion = 1) const;

@@ -15,6 +15,7 @@
 #include "shared/protocol/application/workloads.h"
 #include "shared/protocol/planning/docker_access.h"
 #include "shared/protocol/planning/history.h"
+#include "shared/protocol/planning/passwords.h"
 #include "shared/protocol/planning/startable.h"
 #include "shared/protocol/planning/update_order.h"
 
@@ -482,6 +483,10 @@ Task<Order> orderFor(Target *cluster, Plan plan, Options options)
     Order order{plan, options, Order::Whole, history->value(0).application};
     for (const Revision &old : history->mid(kMaxRevisions - 1))
         order.expired += referenceTo(old.record);
+    if (options.restoreFrom.isEmpty()) { // otherwise the passwords change with the data
+        QD_CO_TRY_ASSIGN(logins, co_await changedLogins(cluster, plan, order.previous.objects));
+        order.rollbackWarning = outdatedPasswordsWarning(*logins);
+    }
     co_return order;
 }
 

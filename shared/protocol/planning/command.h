@@ -31,7 +31,9 @@ struct Point {
     QString revision;          ///< the Revision::id() that ran then; empty if it is unknown
     bool takesVersion = false; ///< otherwise only what belongs to the data returns
     DataPoint data = {};
-    QD_FIELDS(revision, takesVersion, data)
+    /// The client has found that the databases accept the revision's passwords.
+    bool hasCheckedLogins = false;
+    QD_FIELDS(revision, takesVersion, data, hasCheckedLogins)
 };
 
 struct Command {

@@ -104,14 +104,15 @@ Result<void> checkOpensData(const Version &writer, const Version &today, const Q
     return {};
 }
 
-/// The cluster cannot log in to a database. So one that keeps its data must keep its passwords.
+/// The cluster cannot log in to a database. So one that keeps its data must keep its passwords,
+/// unless the client has logged in.
 Task<> checkStayingPasswords(Target *cluster, Plan plan, Objects today, QStringList restoredClaims)
 {
     QD_CO_TRY_ASSIGN(changes, co_await changedLogins(cluster, plan, today));
     for (const LoginChange &each : *changes) {
         if (each.replacesPassword && !restoredClaims.contains(each.claim))
             co_return fail(
-                code::conflict,
+                kOtherPassword,
                 each.text() + ". Deploy that version with today's password, or go back together "
                               "with the data, with qdctl app revert --what both");
     }
@@ -200,7 +201,7 @@ Task<Order> planPoint(Target *cluster, Order order, Command command, QList<QJson
     if (point.takesVersion && !restoresAll)
         next->notes += secretWarnings(today, *next, point.data.claims);
     QD_CO_TRY_ASSIGN(plan, co_await planObjects(cluster, app, *next, *present, point.takesVersion));
-    if (!restoresAll)
+    if (!restoresAll && !point.hasCheckedLogins)
         QD_CO_TRY(co_await checkStayingPasswords(cluster, *plan, today.objects, point.data.claims));
 
     // Rolling back after the switch would run today's version and secrets on the point's data.

@@ -167,4 +167,18 @@ Task<QList<LoginChange>> changedLogins(Target *cluster, Plan plan, Objects forme
     co_return changes;
 }
 
+QString outdatedPasswordsWarning(const QList<LoginChange> &changes)
+{
+    QStringList names;
+    for (const LoginChange &each : changes) {
+        if (each.replacesPassword)
+            names += each.login.variable + " of " + applications::serviceNameOf(each.workload);
+    }
+    if (names.isEmpty())
+        return {};
+    return "The application has the earlier " + names.join(", ") +
+           " again, which the database no longer accepts. Deploy a working version with the new "
+           "password, or set the earlier one in the database";
+}
+
 } // namespace qd::deploy

@@ -11,6 +11,9 @@ namespace qd::deploy {
 /// A service with this variable set to "false" is not checked.
 inline constexpr QLatin1String kPasswordCheckVariable("QUARTERDECK_CHECK_PASSWORDS");
 
+/// The code of a refusal that a successful login would lift; see Point::hasCheckedLogins.
+inline constexpr QLatin1String kOtherPassword("deploy.otherPassword");
+
 struct DatabaseLogin {
     QString variable; ///< of the password
     QString user;
@@ -33,5 +36,7 @@ struct LoginChange {
 QList<LoginChange> changedLogins(const QList<QJsonObject> &earlier, const QList<QJsonObject> &next);
 /// Those that the plan makes to existing data. `former` are the objects that ran last.
 Task<QList<LoginChange>> changedLogins(Target *cluster, Plan plan, QList<QJsonObject> former);
+/// For the rollback of a plan with these changes, which the databases have accepted. May be empty.
+QString outdatedPasswordsWarning(const QList<LoginChange> &changes);
 
 } // namespace qd::deploy

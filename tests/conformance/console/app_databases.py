@@ -478,6 +478,21 @@ class Passwords(DatabaseCase):
         self.assert_variable_logs_in("keys", "sesame")
 
     @proves()
+    def test_a_rollback_minds_the_password_that_the_database_has(self) -> None:
+        self.create("back")
+        self.sql("back", "ALTER ROLE shop PASSWORD 'new'")
+        self.set_password("back", "new")
+        self.file("back/compose.override.yaml", "services: {web: {command: [sh, -c, exit 1]}}")
+        self.assertIn("earlier POSTGRES_PASSWORD of db again", self.compose("back", "up", "--rollback", status=1))
+
+        self.file("back/compose.override.yaml", "services: {}")
+        self.compose("back", "up")
+        self.refused("would not accept.*authentication failed", "rollback", "back", 1)
+        self.sql("back", "ALTER ROLE shop PASSWORD 'sesame'")
+        self.app("rollback", "back", 1)
+        self.assert_variable_logs_in("back", "sesame")
+
+    @proves()
     def test_kept_data_keeps_its_password(self) -> None:
         self.create("kept")
         self.compose("kept", "down")
