@@ -5,7 +5,9 @@
 #include "console/client/session/calls.h"
 #include "shared/base/release.h"
 #include "shared/formats/kube/json.h"
+#include "shared/protocol/api/app_task.h"
 #include "shared/protocol/api/methods/automation_source.h"
+#include "shared/protocol/api/methods/backup.h"
 #include "shared/protocol/api/methods/store.h"
 #include "shared/protocol/api/methods/units.h"
 #include "shared/protocol/api/methods/versions.h"
@@ -103,6 +105,20 @@ Task<QList<QJsonObject>> readObjects(kubeclient::Client client)
     co_return objects;
 }
 
+Task<> addBlockedUpdates(session::Client &client, Facts *facts)
+{
+    QD_CO_TRY_ASSIGN(backups, co_await ask(client, api::kBackupList));
+    const QStringList keys = inconsistentApplications(facts->objects, backups->items);
+    for (const QString &key : keys) {
+        const api::AppTaskName name{
+            key.section(u'/', 0, 0), key.section(u'/', 1), applications::kUpdateTask};
+        QD_CO_TRY_ASSIGN(tasks, co_await ask(client, api::kAppTasks, name));
+        if (!tasks->items.isEmpty() && tasks->items.first().settings.backup)
+            facts->blockedUpdates += key;
+    }
+    co_return {};
+}
+
 Task<Facts> readFacts(session::Client &client)
 {
     QD_CO_TRY_ASSIGN(system, co_await readSystemNamespace(client));
@@ -119,6 +135,7 @@ Task<Facts> readFacts(session::Client &client)
         const kubeclient::Client kubernetes(kubeclient::sessionTransport(client));
         QD_CO_TRY_ASSIGN(objects, co_await readObjects(kubernetes));
         facts.objects = *objects;
+        QD_CO_TRY(co_await addBlockedUpdates(client, &facts));
     }
     co_return facts;
 }

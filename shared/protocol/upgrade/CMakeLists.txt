@@ -1,1 +1,1 @@
-qd_library(qd_upgrade LINKS qd_application qd_base qd_kube qd_unitfile Qt6::Core)
+qd_library(qd_upgrade LINKS qd_application qd_base qd_deployment qd_kube qd_model qd_unitfile Qt6::Core)

@@ -9,6 +9,7 @@
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/published_ports.h"
 #include "shared/formats/kube/restricted_ports.h"
+#include "shared/protocol/deployment/plan.h"
 #include "shared/protocol/upgrade/applications.h"
 #include "shared/protocol/upgrade/migration.h"
 #include "shared/protocol/upgrade/units.h"
@@ -386,7 +387,43 @@ Findings checkScripts(const Facts &facts)
     return found;
 }
 
+Findings checkUpdateTasks(const Facts &facts)
+{
+    Findings found;
+    for (const QString &application : facts.blockedUpdates)
+        found +=
+            {"update-backup", "Application/" + application,
+             "Its automatic updates will fail while its backups are inconsistent",
+             "Remove the cause that qdctl backup list names, or run qdctl app autoupdate with "
+             "--no-backup"};
+    return found;
+}
+
 } // namespace
+
+QStringList inconsistentApplications(const Objects &objects, const QList<Backup> &backups)
+{
+    QHash<QString, bool> isFlawed; // by NAMESPACE/CLAIM
+    for (const Backup &backup : backups) {
+        // Release 0.5 names the inconsistent volumes only in this message.
+        for (const QString &claim : backup.volumes)
+            isFlawed[claim] = backup.state == u"inconsistent" &&
+                              backup.message.contains("volume " + claim + u':');
+    }
+
+    QStringList applications;
+    for (const QJsonObject &object : objects) {
+        const QString ns = kube::stringAt(object, "metadata.namespace");
+        for (const QJsonObject &volume : kube::objectsAt(object, "spec.template.spec.volumes")) {
+            const QString claim = kube::stringAt(volume, "persistentVolumeClaim.claimName");
+            if (isFlawed.value(ns + u'/' + claim))
+                applications += deploy::ownerOf(object);
+        }
+    }
+    applications.removeAll(QString());
+    applications.removeDuplicates();
+    return applications;
+}
 
 bool needsCheck(const QJsonObject &system)
 {
@@ -403,7 +440,7 @@ Findings check(const Facts &facts)
                      checkPortsAndRoutes(history, facts.objects) +
                      checkApplications(history, facts.objects) + checkScripts(facts) +
                      checkPodNetwork(facts.objects);
-    found += checkImages(facts.objects);
+    found += checkImages(facts.objects) + checkUpdateTasks(facts);
     for (const auto &[name, text] : facts.unitFiles.asKeyValueRange())
         found += checkUnitFile(name, text);
     found.removeIf([&facts](const Finding &each) { return facts.accepted.contains(each.id()); });

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/protocol/model/backup.h"
 #include "shared/protocol/upgrade/finding.h"
 #include "shared/protocol/upgrade/history.h"
 
@@ -30,7 +31,15 @@ struct Facts {
     QMap<QString, QStringList> unconsentedCalls = {}; ///< unconsentedCallsIn(), likewise
     /// The cluster's unit files by name, while a node has the previous release's unit engine.
     QMap<QString, QString> unitFiles = {};
+    /// Those of inconsistentApplications() whose automatic updates take a backup. The migration
+    /// does not depend on them, so only a client reads them.
+    QStringList blockedUpdates = {};
 };
+
+/// The applications, as NAMESPACE/NAME, with a claim that is inconsistent in its last backup.
+/// `backups` are oldest first.
+QStringList
+inconsistentApplications(const QList<QJsonObject> &objects, const QList<Backup> &backups);
 
 /// False once the migration has ended. A cluster without `system` has no record of that.
 bool needsCheck(const QJsonObject &system);

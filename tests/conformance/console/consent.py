@@ -77,7 +77,9 @@ class Commands(ConsentCase):
 
         entry, = wait_for(lambda: [row for row in self.cluster.items("trash", "list")
                                    if row["name"] == f"default/{pod}"], 30, "the emptyDir is in the trash")
-        volume = self.cluster.ctl("trash", "restore", entry["id"]).stdout.split(" are the volume ")[1].split()[0]
+        output = self.cluster.ctl("trash", "restore", entry["id"]).stdout
+        self.assertIn("did not wait for any workload", output)
+        volume = output.split(" are the volume ")[1].split()[0]
         restored, = Path(self.cluster.dir, "node-2", "state").glob(f"native/**/{volume}/**/id")
         self.assertEqual(restored.read_text().strip(), pod)
 

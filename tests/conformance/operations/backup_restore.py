@@ -123,7 +123,9 @@ class Restores(BackupCase):
         self.api.create(manifest("ConfigMap", "settings", namespace="shop", data={"a": "2"}))
         self.api.delete("Service", "db", "shop")
         before = {claim: each["directory"] for claim, each in self.volumes().items()}
-        self.assertIn("ConfigMap/settings exists", self.ctl("backup", "restore", "--namespace", "shop").stdout)
+        output = self.ctl("backup", "restore", "--namespace", "shop").stdout
+        self.assertIn("ConfigMap/settings exists", output)
+        self.assertIn("did not wait for any workload", output)
         self.assertEqual(self.api.get("ConfigMap", "settings", "shop")["data"], {"a": "2"})
         self.assertTrue(self.api.get("Service", "db", "shop"))
         self.assertEqual({claim: each["directory"] for claim, each in self.volumes().items()}, before)

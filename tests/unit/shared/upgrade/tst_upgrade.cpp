@@ -72,6 +72,30 @@ private Q_SLOTS:
                  "unit-refused:Unit/typo@.service"}));
     }
 
+    void updatesThatAnInconsistentBackupWouldStopAreNamed()
+    {
+        const auto workload = [](const QString &name) {
+            return objectOf(
+                "Deployment", name,
+                "'spec': {'template': {'spec': {'volumes': [{'persistentVolumeClaim': "
+                "{'claimName': '" +
+                    name + "'}}]}}}",
+                ", 'namespace': 'a', 'annotations': {'app.quarterdeck/owner': 'a/" + name + "'}");
+        };
+        const QList<QJsonObject> objects{workload("db"), workload("db2")};
+        qd::Backup flawed;
+        flawed.state = "inconsistent";
+        flawed.message = "volume a/db2: files changed";
+        flawed.volumes = {"a/db", "a/db2"};
+        qd::Backup sound;
+        sound.state = "complete";
+        sound.volumes = flawed.volumes;
+
+        QCOMPARE(inconsistentApplications(objects, {flawed, sound}), QStringList());
+        const Facts facts{.blockedUpdates = inconsistentApplications(objects, {sound, flawed})};
+        QCOMPARE(idsOf(facts), QStringList("update-backup:Application/a/db2"));
+    }
+
     void aPodThatHasLeftItsPinIsNamed()
     {
         const auto pod = [](const QString &name, const QString &running) {
