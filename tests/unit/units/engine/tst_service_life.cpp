@@ -55,8 +55,14 @@ private Q_SLOTS:
 void TestServiceLife::aServiceHasFoldersOfItsOwn()
 {
     World w;
+    for (const char *name : {"../out", "/abs"}) {
+        World other;
+        other.file("a.service", QByteArray("ExecStart=/bin/true\nRuntimeDirectory=a ") + name);
+        QCOMPARE((*other.manager.load(QStringLiteral("a.service")))->load, LoadState::BadSetting);
+    }
+
     w.file(
-        "a.service", "RuntimeDirectory=a a/below ../out /abs\nStateDirectory=a\n"
+        "a.service", "RuntimeDirectory=a a/below\nStateDirectory=a\n"
                      "RuntimeDirectoryMode=0750\nExecStart=/bin/sleep 9\n");
     w.start("a.service");
     const SpawnRequest &request = w.driver.requests.first();
