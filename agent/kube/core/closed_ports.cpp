@@ -10,7 +10,7 @@ namespace {
 
 QList<Bypass> bypassesAround(const State &state, const QJsonObject &service)
 {
-    if (!isolation::isPublished(service) || !upgradeHistoryOf(state).isMigrated())
+    if (!isolation::isPublished(service))
         return {};
     const Key key = keyOf(Kind::Service, service);
     QList<QJsonObject> objects;
@@ -32,7 +32,7 @@ QList<Bypass> bypassesAround(const State &state, const QJsonObject &service)
 
 } // namespace
 
-QJsonObject withClosedPorts(const State &state, QJsonObject service)
+QStringList portsToClose(const State &state, const QJsonObject &service)
 {
     QStringList ports;
     for (const Bypass &bypass : bypassesAround(state, service)) {
@@ -40,6 +40,13 @@ QJsonObject withClosedPorts(const State &state, QJsonObject service)
             ports += QString::number(bypass.port);
     }
     ports.sort();
+    return ports;
+}
+
+QJsonObject withClosedPorts(const State &state, QJsonObject service)
+{
+    const bool closes = isolation::isPublished(service) && upgradeHistoryOf(state).isMigrated();
+    const QStringList ports = closes ? portsToClose(state, service) : QStringList();
     if (const QString value = ports.join(u',');
         value != annotationOf(service, kClosedPortsAnnotation))
         setEntry(

@@ -95,16 +95,27 @@ QList<kube::Kind> kindsWithPods()
             Kind::Pod,        kube::kinds::kStatefulSet, kube::kinds::kCronJob};
 }
 
-/// See ImageService::setDeployedDigests().
-Task<QSet<QString>> deployedDigests(kube::Context kubernetes)
+/// See ImageService::setDeployedDigests(). A workload in the trash must be able to start again.
+Task<QSet<QString>> deployedDigests(kube::Context kubernetes, const trash::Catalog *trash)
 {
     QD_CO_TRY(co_await kubernetes.cache.sync());
+    QD_CO_TRY(co_await trash->objects.sync());
     QSet<QString> digests;
-    for (const kube::Kind kind : kindsWithPods()) {
-        for (const auto &[key, workload] : kubernetes.state().all(kind)) {
-            for (const QJsonValue pin : kube::imagePinsOf(deploy::podOf(workload->json)))
-                digests += pin.toString().section(u' ', 0, 0);
-        }
+    const auto add = [&digests](const kube::ObjectPtr &workload) {
+        for (const QJsonValue pin : kube::imagePinsOf(deploy::podOf(workload->json)))
+            digests += pin.toString().section(u' ', 0, 0);
+    };
+
+    const QList<kube::Kind> kinds = kindsWithPods();
+    for (const kube::Kind kind : kinds) {
+        for (const auto &[key, workload] : kubernetes.state().all(kind))
+            add(workload);
+    }
+    for (const trash::Deleted &each : trash->objects.all()) {
+        if (!kinds.contains(each.key.kind))
+            continue;
+        if (const auto workload = trash->load(each.uid)) // otherwise it has just expired
+            add(*workload);
     }
     co_return digests;
 }
@@ -154,7 +165,8 @@ PastRevisions::PastRevisions(
     if (m_context.images == nullptr)
         return;
     m_context.images->setObsoleteFilter(std::bind_front(&PastRevisions::obsoleteBuilds, this));
-    m_context.images->setDeployedDigests(std::bind_front(deployedDigests, m_context.kubernetes));
+    m_context.images->setDeployedDigests(
+        std::bind_front(deployedDigests, m_context.kubernetes, &m_trash));
 }
 
 PastRevisions::~PastRevisions()

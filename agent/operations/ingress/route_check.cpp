@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/ingress/route_check.h"
 
+#include "agent/kube/core/closed_ports.h"
+#include "agent/kube/core/system_namespace.h"
 #include "agent/operations/ingress/port_closer.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/labels.h"
@@ -105,7 +107,15 @@ Task<> RouteCheck::confirm()
 Result<void> RouteCheck::checkProtected(const deploy::RouteQuery &query) const
 {
     const kube::State &state = m_context.kubernetes.state();
+    const bool isMigrated = kube::upgradeHistoryOf(state).isMigrated();
     for (const kube::ObjectPtr &service : state.inNamespace(kube::Kind::Service, query.ns)) {
+        if (const QStringList open =
+                isMigrated ? QStringList() : kube::portsToClose(state, service->json);
+            !open.isEmpty())
+            return invalid(
+                "Port " + open.join(", ") +
+                " stays open until the cluster's upgrade has ended; see qdctl cluster health. "
+                "To close it now, stop publishing it");
         if (hasOutdatedClosedPorts(state, *service))
             return invalid("The ports of the Service " + service->key.name + " are not closed yet");
     }

@@ -8,6 +8,7 @@
 #include "shared/protocol/api/app_task.h"
 #include "shared/protocol/api/methods/automation_source.h"
 #include "shared/protocol/api/methods/backup.h"
+#include "shared/protocol/api/methods/images.h"
 #include "shared/protocol/api/methods/store.h"
 #include "shared/protocol/api/methods/units.h"
 #include "shared/protocol/api/methods/versions.h"
@@ -136,6 +137,10 @@ Task<Facts> readFacts(session::Client &client)
         QD_CO_TRY_ASSIGN(objects, co_await readObjects(kubernetes));
         facts.objects = *objects;
         QD_CO_TRY(co_await addBlockedUpdates(client, &facts));
+        QD_CO_TRY_ASSIGN(images, co_await ask(client, api::kImageList));
+        facts.images.emplace();
+        for (const Image &each : std::as_const(images->items))
+            *facts.images += each.digest;
     }
     co_return facts;
 }

@@ -205,11 +205,39 @@ Findings checkImages(const Objects &objects)
             if (!running.isEmpty() && !deployed.isEmpty() && running != deployed)
                 moved += image;
         }
-        if (!moved.isEmpty() && !kube::isPodTerminal(pod))
+        // A pod of another architecture differs for good, so an acceptance must outlast it.
+        const QJsonObject owner = kube::objectsAt(pod, "metadata.ownerReferences").value(0);
+        const QString name = owner.isEmpty() ? findingNameOf(pod)
+                                             : owner["kind"].toString() + u'/' +
+                                                   kube::stringAt(pod, "metadata.namespace") +
+                                                   u'/' + owner["name"].toString();
+        if (!moved.isEmpty() && !kube::isPodTerminal(pod) &&
+            std::ranges::count(found, name, &Finding::object) == 0)
             found +=
-                {"moved-image", findingNameOf(pod),
+                {"moved-image", name,
                  "Its next start will return to the deployed version of " + moved.join(", "),
                  "Replace it by a deployment, such as qdctl compose up --force-recreate"};
+    }
+    return found;
+}
+
+/// Release 0.5 dropped an imported image when its name was imported again, and no registry has it.
+Findings checkLostImages(const Objects &objects, const QSet<QString> &present)
+{
+    Findings found;
+    for (const auto &[name, pod] : workloadsIn(objects)) {
+        const QJsonObject pins = kube::imagePinsOf(pod);
+        QStringList lost = pins.keys();
+        lost.removeIf([&](const QString &image) {
+            const QString pin = pins[image].toString();
+            return pin.contains(u' ') || present.contains(pin);
+        });
+        if (!lost.isEmpty())
+            found +=
+                {"lost-image", name,
+                 "It cannot start again, because the deployed version of " + lost.join(", ") +
+                     " is gone",
+                 "Deploy today's, with qdctl compose up or qdctl app update"};
     }
     return found;
 }
@@ -441,6 +469,8 @@ Findings check(const Facts &facts)
                      checkApplications(history, facts.objects) + checkScripts(facts) +
                      checkPodNetwork(facts.objects);
     found += checkImages(facts.objects) + checkUpdateTasks(facts);
+    if (facts.images)
+        found += checkLostImages(facts.objects, *facts.images);
     for (const auto &[name, text] : facts.unitFiles.asKeyValueRange())
         found += checkUnitFile(name, text);
     found.removeIf([&facts](const Finding &each) { return facts.accepted.contains(each.id()); });

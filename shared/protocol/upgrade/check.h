@@ -34,6 +34,8 @@ struct Facts {
     /// Those of inconsistentApplications() whose automatic updates take a backup. The migration
     /// does not depend on them, so only a client reads them.
     QStringList blockedUpdates = {};
+    /// The digests of the nodes' images. Likewise, only a client reads them.
+    std::optional<QSet<QString>> images = {};
 };
 
 /// The applications, as NAMESPACE/NAME, with a claim that is inconsistent in its last backup.

@@ -111,8 +111,11 @@ class Guarantees(RouteCase):
         self.responds(403, "old.test")
         self.wait_open(8094, True)
         self.assertIn("restricted-port:Service/default/old/8094", findings(self))
+        self.succeeds(self.up("early", ports=["8095:8080"]))
+        self.fails(self.domain("early", "password=ann:sesame", service="web:8080"), "8095 stays open until")
         end_upgrade(self)
         self.wait_open(8094, False)
+        self.wait_open(8095, False)
 
     @proves()
     def test_a_password_waits_for_every_node_or_names_the_open_one(self) -> None:

@@ -333,7 +333,7 @@ Result<Inventory> takeInventory(const store::StoreImage &image)
         published, update::server::decodeRecord<update::server::Catalog>(
                        offline.value(update::server::kCatalogKey)));
     Inventory inventory{int(offline.keyspace.keyCount() + v3.status().keys), {}};
-    for (const api::ImportedImage &each : imported->images)
+    for (const api::ImportedImage &each : imported->images + imported->replaced)
         inventory.files.append(
             {"image " + each.name, "images/content/" + images::digestHex(each.manifest)});
     for (const update::server::ReleaseRecord &each : published->releases) {

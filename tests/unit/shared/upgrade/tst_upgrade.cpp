@@ -109,6 +109,20 @@ private Q_SLOTS:
         QCOMPARE(idsOf(facts), QStringList{"moved-image:Pod/moved"});
     }
 
+    void aWorkloadWhoseImportIsGoneIsNamed()
+    {
+        const auto pod = [](const QString &name, const QString &pin) {
+            return objectOf(
+                "Pod", name, "'spec': {'containers': [{'image': 'db'}]}",
+                R"(, 'annotations': {'quarterdeck/images': '{\'db\': \')" + pin + R"(\'}'})");
+        };
+        Facts facts{
+            systemWith({}),
+            {pod("kept", "sha256:1"), pod("gone", "sha256:2"), pod("pulled", "sha256:3 sha256:9")}};
+        facts.images = QSet<QString>{"sha256:1"};
+        QCOMPARE(idsOf(facts), QStringList{"lost-image:Pod/gone"});
+    }
+
     void aWorkloadIsNamedOnceAndOnlyForARuleThatTheClusterLacked()
     {
         const auto ownedBy = [](const QString &uid) {
