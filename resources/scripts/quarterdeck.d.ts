@@ -2095,6 +2095,7 @@ interface Backup {
     readonly volumes: string[];
     readonly verified: Time;
     readonly sequence: number;
+    readonly inconsistentVolumes: string[];
 }
 
 interface BackupDrill {
@@ -3203,7 +3204,7 @@ interface Api {
         /** List the certificates of nodes and consoles. Role: viewer. */
         list(request?: {}, node?: string): {revision: number, items: AccessEntry[]} & Iterable<AccessEntry>;
         /** Revoke a console's certificate. Role: admin. */
-        revoke(request?: {id?: string, force?: boolean, dryRun?: boolean}, node?: string): {entry: AccessEntry, unenforcedOn: string[]};
+        revoke(request?: {id?: string, force?: boolean, dryRun?: boolean}, node?: string): {entry: AccessEntry, unenforcedOn: string[], alsoEnds: string[]};
         /** Renew the calling console's certificate. Role: viewer. */
         renew(request?: {}, node?: string): {certificate: string, ca: string};
         /** Start replacing the cluster's CA. Role: admin. */
@@ -3255,9 +3256,9 @@ interface Api {
     };
     readonly app: {
         /** Back up only these claims. Role: operator. */
-        backup(request?: {ns?: string, claims?: string[], id?: string, confined?: boolean, restore?: string}, node?: string): Backup;
+        backup(request?: {ns?: string, claims?: string[], id?: string, confined?: boolean, restore?: string, held?: boolean}, node?: string): Backup;
         /** Replace the data of these claims with that of a backup. Role: operator. */
-        restore(request?: {ns?: string, claims?: string[], id?: string, confined?: boolean, restore?: string}, node?: string): Backup;
+        restore(request?: {ns?: string, claims?: string[], id?: string, confined?: boolean, restore?: string, held?: boolean}, node?: string): Backup;
         /** List the deleted applications of one namespace, or all. Role: operator. */
         deleted(request?: {ns?: string, name?: string}, node?: string): {items: TrashEntry[]} & Iterable<TrashEntry>;
         /** Restore a deleted application, by its ID in the trash. Role: operator. */
@@ -3275,7 +3276,7 @@ interface Api {
         /** Run a task of an application now. Role: operator. */
         trigger(request?: {ns?: string, name?: string, task?: string}, node?: string): AutomationRun;
         /** List these claims' fenced copies, and those in the trash. Role: operator. */
-        displaced(request?: {ns?: string, claims?: string[], id?: string, confined?: boolean, restore?: string}, node?: string): {items: {id: string, claim: string, node: string, state: string, deletedMs: number, expiresMs: number}[]} & Iterable<{id: string, claim: string, node: string, state: string, deletedMs: number, expiresMs: number}>;
+        displaced(request?: {ns?: string, claims?: string[], id?: string, confined?: boolean, restore?: string, held?: boolean}, node?: string): {items: {id: string, claim: string, node: string, state: string, deletedMs: number, expiresMs: number}[]} & Iterable<{id: string, claim: string, node: string, state: string, deletedMs: number, expiresMs: number}>;
         /** Set what an application may see and do through docker.sock. Role: admin. */
         dockerView(request?: {application?: string, cluster?: boolean, restarts?: boolean, traefik?: boolean, dryRun?: boolean}, node?: string): {application: string, cluster: boolean, restarts: boolean, traefik: boolean, summary: string, warnings: string[]};
     };
@@ -3357,9 +3358,9 @@ interface Api {
         /** Read a file of a volume in a backup, or a directory as a tar archive. Role: operator. */
         readFile(request?: {id?: string, name?: string, path?: string, recursive?: boolean}): ({file?: {path: string, type: string, sizeBytes: number, mode: number, uid: number, gid: number, modified: Time}, stripComponents?: number, data?: TextOrBase64, backup?: string})[];
         /** Delete a backup, and free its space at the target. Role: admin. */
-        delete(request: {id?: string}, onLine: (line: {message: string, backup?: Backup, objects?: {restored: string[], skipped: string[]}}) => void, node?: string): Work<{message: string, backup?: Backup, objects?: {restored: string[], skipped: string[]}}>;
+        delete(request: {id?: string} & Consent, onLine: (line: {message: string, backup?: Backup, objects?: {restored: string[], skipped: string[]}}) => void, node?: string): Work<{message: string, backup?: Backup, objects?: {restored: string[], skipped: string[]}}>;
         /** Delete a backup, and free its space at the target. Role: admin. */
-        delete(request?: {id?: string}): ({message: string, backup?: Backup, objects?: {restored: string[], skipped: string[]}})[];
+        delete(request?: {id?: string} & Consent): ({message: string, backup?: Backup, objects?: {restored: string[], skipped: string[]}})[];
     };
     readonly certificate: {
         /** Replace the issuer of the ingress's certificates. Role: admin. */
@@ -3525,7 +3526,7 @@ interface Api {
         /** Get the journal's disk usage. Role: viewer. */
         usage(request?: {}, node?: string): {bytes: number};
         /** Remove archived journal files. Role: operator. */
-        vacuum(request?: {rotate?: boolean, size?: number, files?: number, age?: number}, node?: string): {files: string[], bytes: number};
+        vacuum(request?: {rotate?: boolean, size?: number, files?: number, age?: number} & Consent, node?: string): {files: string[], bytes: number};
         /** List the distinct values of a field. Role: viewer. */
         values(request?: {field?: string}, node?: string): {items: string[], more: boolean} & Iterable<string>;
     };
@@ -3553,7 +3554,7 @@ interface Api {
         /** Admit a machine's key to the mesh, so that it can join. Role: admin. */
         enroll(request?: {version?: number, machineId?: string, name?: string, publicKey?: string, address?: string, formerAddress?: string, outside?: string[], local?: string[], site?: string}, node?: string): {members: {version: number, machineId: string, name: string, publicKey: string, address: string, formerAddress: string, outside: string[], local: string[], site: string}[], voters: string[], clusterId: string};
         /** Take the next step of moving the nodes onto the mesh. Role: admin. */
-        enable(request?: {network?: string}, node?: string): {step: string};
+        enable(request?: {network?: string} & Consent, node?: string): {step: string};
     };
     readonly metrics: {
         /** Get the usage history of a node or workload. Role: viewer. */
@@ -3593,15 +3594,15 @@ interface Api {
         /** List the nodes. Role: viewer. */
         list(request?: {}, node?: string): {revision: number, items: Node[]} & Iterable<Node>;
         /** Remove a node from the cluster. Role: admin. */
-        remove(request?: {nodeId?: string}, node?: string): {};
+        remove(request?: {nodeId?: string} & Consent, node?: string): {};
         /** Mark a node unschedulable. Role: operator. */
         cordon(request?: {nodeId?: string}, node?: string): FleetTask;
         /** Mark a node schedulable. Role: operator. */
         uncordon(request?: {nodeId?: string}, node?: string): FleetTask;
         /** Cordon a node and move its units. Role: operator. */
-        drain(request?: {nodeId?: string, deadline?: number, atOnce?: number, force?: boolean}, node?: string): FleetTask;
+        drain(request?: {nodeId?: string, deadline?: number, atOnce?: number, force?: boolean} & Consent, node?: string): FleetTask;
         /** List the sites that are interrupted if the node goes away. Role: viewer. */
-        sites(request?: {nodeId?: string}, node?: string): {items: {site: string, application: string, cause: string, isEntrance: boolean}[]} & Iterable<{site: string, application: string, cause: string, isEntrance: boolean}>;
+        sites(request?: {nodeId?: string}, node?: string): {items: {site: string, application: string, cause: string, isEntrance: boolean, stranded: string[]}[]} & Iterable<{site: string, application: string, cause: string, isEntrance: boolean, stranded: string[]}>;
         /** Open an interactive shell on a node or inside a unit. Role: admin. */
         shell(request: {unit?: string, user?: string, terminalType?: string, columns?: number, rows?: number}, onLine: (line: UnitRunNews) => void, node?: string): Stoppable;
         /** List how people reach each node, the connected one first. Role: viewer. */
@@ -3701,7 +3702,7 @@ interface Api {
     };
     readonly store: {
         /** Move the cluster's data to an external etcd. Role: admin. */
-        migrate(request?: {etcd?: Record<string, string>}, node?: string): {keys: number, bytes: number, index: number, prefix: string, settingsFile: string};
+        migrate(request?: {etcd?: Record<string, string>} & Consent, node?: string): {keys: number, bytes: number, index: number, prefix: string, settingsFile: string};
         /** Get a key or one page of a directory. Role: viewer. */
         get(request?: {key?: string, recursive?: boolean, sorted?: boolean, quorum?: boolean, after?: string}, node?: string): {entry: StoreEntry, children: StoreEntry[], more?: boolean, index: number};
         /** Stream a key or directory of any size. Role: viewer. */
@@ -3735,7 +3736,7 @@ interface Api {
         /** Restore an entry of the trash with its objects and data. Role: admin. */
         restore(request?: {name?: string, replace?: boolean, partial?: boolean}, node?: string): {name: string, restored: string[], notes: string[]};
         /** Delete entries of the trash permanently, and list them. Role: admin. */
-        empty(request?: {name?: string, all?: boolean}, node?: string): {items: TrashEntry[]} & Iterable<TrashEntry>;
+        empty(request?: {name?: string, all?: boolean} & Consent, node?: string): {items: TrashEntry[]} & Iterable<TrashEntry>;
     };
     readonly unit: {
         /** Roll out a template or global unit. Role: operator. */
@@ -3809,7 +3810,7 @@ interface Api {
         /** Start converting a volume to two copies, or back. Role: operator. */
         replicate(request?: {name?: string, size?: string, undo?: boolean}, node?: string): {name: string};
         /** Continue with an outdated copy of a replicated volume. Role: admin. */
-        acceptLoss(request?: {name?: string}, node?: string): {};
+        acceptLoss(request?: {name?: string} & Consent, node?: string): {};
     };
 }
 // END GENERATED
