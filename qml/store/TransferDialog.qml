@@ -83,7 +83,8 @@ UiDialog {
 
             objectName: "transferSecrets"
             width: parent.width
-            visible: !transfer.importing && ["/", "/registry"].includes(transfer.subject)
+            visible: !transfer.importing
+                     && (transfer.subject === "/" || transfer.subject === "/registry")
             text: qsTr("Include Secrets, unencrypted")
         }
         FormLabel {
