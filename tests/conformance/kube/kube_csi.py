@@ -217,11 +217,11 @@ class Csi(KubeCase):
         project = self.store / "compose.yaml"
         project.write_text("{name: forced, services: {forced: {image: none}}}")
         remove = ("app", "remove", "default/erased", "--data", "volumes")
-        down = ("compose", "down", "-f", str(project), "-n", "default", "--volumes")
+        down = ("compose", "down", "-f", str(project), "--namespace", "default", "--volumes")
 
         for name, words in (("erased", remove), ("forced", down)):
             refused = self.cluster.ctl(*words, check=False)
-            self.assertEqual(refused.returncode, 1)
+            self.assertEqual(refused.returncode, 1, refused.stderr)
             self.assertRegex(refused.stderr, f"The data in {name} will be deleted permanently.*--yes")
             self.assertNotIn("deletionTimestamp", self.api.get("PersistentVolumeClaim", name)["metadata"])
             self.cluster.ctl(*words, "--yes")
