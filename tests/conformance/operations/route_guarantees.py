@@ -90,7 +90,7 @@ class Guarantees(RouteCase):
         self.assertIn("Port 8092 is no longer closed", self.succeeds(self.domain("wiki", "open-ports=8092")))
         self.wait_open(8092, True)
         self.assertEqual(self.open_at(30092), [False, False])
-        self.wait_row("ingress routes", host="wiki.test", state="Active")
+        self.assertNotIn("open-ports", self.wait_row("ingress routes", host="wiki.test")["message"])
 
         self.succeeds(self.domain("wiki", "open-ports=", "password=", "allow-list=203.0.113.7"))
         self.assertEqual(self.open_at(8092), [False, False])
