@@ -76,7 +76,7 @@ class Guarantees(RouteCase):
     def test_a_restriction_closes_the_published_ports_that_it_does_not_name(self) -> None:
         ports = ["8092:8080", "30092:8080"]
         self.succeeds(self.up("wiki", ports=ports))
-        self.succeeds(self.domain("wiki"))
+        self.succeeds(self.domain("wiki", service="web:8080"))
         self.wait_open(8092, True)
 
         self.assertIn("Port 8092 is closed", self.succeeds(self.domain("wiki", "password=ann:sesame")))
