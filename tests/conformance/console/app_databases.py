@@ -483,7 +483,8 @@ class Passwords(DatabaseCase):
         self.sql("back", "ALTER ROLE shop PASSWORD 'new'")
         self.set_password("back", "new")
         self.file("back/compose.override.yaml", "services: {web: {command: [sh, -c, exit 1]}}")
-        self.assertIn("earlier POSTGRES_PASSWORD of db again", self.compose("back", "up", "--rollback", status=1))
+        failed = self.compose("back", "up", "--rollback", "--wait-timeout=15", status=1)
+        self.assertIn("earlier POSTGRES_PASSWORD of db again", failed)
 
         self.file("back/compose.override.yaml", "services: {}")
         self.compose("back", "up")
