@@ -141,7 +141,8 @@ Item {
 
         danger: true
         title: qsTr("Load into %1").arg(dialogs.subject)
-        text: qsTr("The application stops while the dump is loaded into a copy of its data. An error changes nothing, and the old data stays on the timeline for 7 days.")
+        text: qsTr("The application stops while the dump is loaded into a copy of its data. "
+                   + "An error changes nothing, and the old data stays on the timeline for 7 days.")
         actText: qsTr("Load")
         onOpened: inPlace.checked = false
         onSubmitted: dialogs.finish(loading, {"service": dialogs.service, "file": loading.file,

@@ -241,7 +241,8 @@ UiDialog {
 
             title: volumes ? qsTr("Delete volumes") : qsTr("Restore the data")
             text: !volumes ? qsTr("This replaces the data with backup %1.").arg(flow.backup)
-                  : lost ? qsTr("This deletes the data in: %1. The trash does not keep %2, so that is deleted permanently.")
+                  : lost ? qsTr("This deletes the data in: %1. The trash does not keep %2, "
+                                + "so that is deleted permanently.")
                            .arg(volumes).arg(lost)
                   : (flow.session?.kubernetesOnly ? qsTr("This deletes the data in: %1.")
                      : qsTr("This deletes the data in: %1. It stays in the trash for 7 days."))

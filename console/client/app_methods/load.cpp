@@ -88,7 +88,7 @@ Task<> awaitCopy(DatabaseShell copy, int timeoutSeconds)
         if (!deadline && answer.error().code == kToolFailed)
             deadline.emplace(timeoutSeconds * 1000LL);
         if (deadline && deadline->hasExpired())
-            co_return fail(answer.error().during("The copy does not answer"));
+            co_return fail(answer.error().during("The copy does not respond"));
         co_await sleepFor(kCopyProbePause);
     }
 }

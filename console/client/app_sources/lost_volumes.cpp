@@ -23,7 +23,8 @@ Task<bool> losesDataWith(deploy::Target *cluster, QJsonObject claim)
     if (name.isEmpty())
         co_return false;
 
-    const auto volume = co_await cluster->find(deploy::referenceTo("PersistentVolume", {}, name));
+    const QJsonObject reference = deploy::referenceTo("PersistentVolume", {}, name);
+    const auto volume = co_await cluster->find(reference);
     // A confined user cannot read the policy. Only an external provisioner is named on the claim.
     if (!volume && kube::hasReason(volume.error(), "Forbidden"))
         co_return !kube::annotationOf(claim, "volume.kubernetes.io/storage-provisioner").isEmpty();

@@ -20,6 +20,7 @@
 #include "console/scripting/host/handover.h"
 #include "console/scripting/host/kube_stream.h"
 #include "console/scripting/host/script_system.h"
+#include "console/scripting/host/task_future.h"
 #include "console/scripting/host/workflows.h"
 #include "shared/async/while_alive.h"
 #include "shared/base/json_text.h"
@@ -160,21 +161,6 @@ uploadImage(session::Client &client, const QString &path, const QString &name)
     } else {
         finish(fail(started.error()));
     }
-    return promise->future();
-}
-
-/// Destroying `owner`'s children cancels the task.
-template <class T>
-QFuture<Result<T>> runInScope(QObject *owner, Task<T> task)
-{
-    const auto promise = std::make_shared<QPromise<Result<T>>>();
-    auto *const scope = new QObject(owner);
-    promise->start();
-    std::move(task).spawn(scope, [promise, scope](const Result<T> &result) {
-        promise->addResult(result);
-        promise->finish();
-        scope->deleteLater();
-    });
     return promise->future();
 }
 

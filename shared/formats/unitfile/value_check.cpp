@@ -137,7 +137,6 @@ const QHash<QString, Grammar> &grammars()
          {Words, "/SOURCE[:/TARGET[:rbind|norbind]]",
           [](C c) { return c.matches("-?/[^:]*(:(/[^:]*)?(:(no)?rbind)?)?"); }}},
         {"DIRECTORIES", {Words, "a relative path without ..", isDirectoryWord}},
-
         {"PREFIXES",
          {Words, "an IP address or prefix, any, localhost, link-local or multicast",
           [](C c) { return bool(parseIpPrefixes(c.text)); }}},

@@ -304,8 +304,10 @@ inline constexpr Rule kRules[] = {
     {"certificate.expiring", "certificate",
      QT_TRANSLATE_NOOP("Health", "The certificate of %1 expires soon"),
      QT_TRANSLATE_NOOP("Health", "Connect it to the cluster to renew it, or revoke it.")},
-    {"ca.invalid", "certificate", QT_TRANSLATE_NOOP("Health", "The cluster's CA is not valid at this time"),
-     QT_TRANSLATE_NOOP("Health", "If the clocks are right, replace the CA with qdctl access rotate-ca")},
+    {"ca.invalid", "certificate",
+     QT_TRANSLATE_NOOP("Health", "The cluster's CA is not valid at this time"),
+     QT_TRANSLATE_NOOP(
+         "Health", "If the clocks are right, replace the CA with qdctl access rotate-ca")},
     {"ca.exposed", "certificate",
      QT_TRANSLATE_NOOP("Health", "The removed voter %1 still has the CA's key"),
      QT_TRANSLATE_NOOP("Health", "Replace the CA with qdctl access rotate-ca")},

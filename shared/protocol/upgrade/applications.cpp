@@ -164,8 +164,9 @@ QList<std::pair<QStringList, QJsonValue>>
 settingsAt(const QJsonValue &value, const QStringList &path, const QStringList &keys = {})
 {
     if (path.isEmpty()) {
-        const bool isEmpty = value.isUndefined() || value.isNull() || value == "" ||
-                             value == QJsonArray() || value == QJsonObject();
+        const bool isEmpty = value.isUndefined() || value.isNull() || value == QJsonValue("") ||
+                             value == QJsonValue(QJsonArray()) ||
+                             value == QJsonValue(QJsonObject());
         return isEmpty ? QList<std::pair<QStringList, QJsonValue>>()
                        : QList{std::pair{keys, value}};
     }

@@ -116,6 +116,25 @@ bool isUsable(const QString &folder)
     return made;
 }
 
+AttributeFacts factsOfThisNode(bool isStarting)
+{
+    AttributeFacts facts;
+    facts.starting = isStarting;
+    facts.disk = diskNumbers;
+    facts.devices = [](const QString &name) {
+        return deviceMatches(name, readText(QStringLiteral("/proc/devices")));
+    };
+    return facts;
+}
+
+QStringList complaintsOfV1(const ResourceSettings &resources)
+{
+    QStringList complaints;
+    for (const QString &option : optionsNeedingV2(resources))
+        complaints.append(option + "= has no effect with cgroup v1.");
+    return complaints;
+}
+
 } // namespace
 
 QMap<QString, GroupPlace> findControllers(const QByteArray &cgroups, const QByteArray &mountInfo)
@@ -276,12 +295,7 @@ QStringList ResourceGroups::limit(const QString &group, const ResourceSettings &
     if (!isSlice(group))
         m_known.insert(group);
     const ResourceSettings asked = askedFor(resources);
-    AttributeFacts facts;
-    facts.starting = m_starting;
-    facts.disk = diskNumbers;
-    facts.devices = [](const QString &name) {
-        return deviceMatches(name, readText(QStringLiteral("/proc/devices")));
-    };
+    AttributeFacts facts = factsOfThisNode(m_starting);
     const QList<GroupAttribute> before = m_written.value(group);
     const auto wasLimited = [&before](Controller controller) {
         return std::any_of(before.begin(), before.end(), [controller](const GroupAttribute &one) {
@@ -337,10 +351,8 @@ QStringList ResourceGroups::limit(const QString &group, const ResourceSettings &
                 QStringLiteral("Controller '%1' is not available here, its limits have no effect.")
                     .arg(controllerName(controller, false)));
     }
-    if (m_places.isEmpty() || !m_places.first().unified) {
-        for (const QString &option : optionsNeedingV2(resources))
-            complaints.append(option + "= has no effect with cgroup v1.");
-    }
+    if (m_places.isEmpty() || !m_places.first().unified)
+        complaints += complaintsOfV1(resources);
     complaints += filter(group, resources, facts);
 
     if (!complaints.isEmpty())

@@ -106,7 +106,8 @@ private Q_SLOTS:
                    "envFrom": [{"secretRef": {"name": "db-words"}}])json");
         const QJsonObject words = *kube::parseJsonObject(
             R"({"kind": "Secret", "metadata": {"name": "db-words"}, "stringData":
-                {"QUARTERDECK_WORD_0": "postgres", "QUARTERDECK_WORD_1": "--data-directory=/pg"}})");
+                {"QUARTERDECK_WORD_0": "postgres",
+                 "QUARTERDECK_WORD_1": "--data-directory=/pg"}})");
         QCOMPARE(serverOf(workload, {words}, kPostgres18).value().directory, "/pg");
     }
 
@@ -119,7 +120,8 @@ private Q_SLOTS:
                     {"name", each.section(u'=', 0, 0)}, {"value", each.section(u'=', 1)}};
             return workloadWith(
                 R"("image": "mariadb:11", "env": )" + QJsonDocument(env).toJson() +
-                R"(, "volumeMounts": [{"name": "v", "mountPath": "/var/lib/mysql", "subPath": "db"}])" +
+                R"(, "volumeMounts": [
+                    {"name": "v", "mountPath": "/var/lib/mysql", "subPath": "db"}])" +
                 other);
         };
         const QJsonObject before = service("MYSQL_ROOT_PASSWORD=a MYSQL_USER=app MYSQL_PASSWORD=b");
