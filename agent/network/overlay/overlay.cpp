@@ -82,8 +82,8 @@ Task<> probePeers(Assignment assignment)
 /// A peer that ignores pings on the LAN too shows nothing about the tunnel.
 Task<> probeNodeAddresses(NodeTraffic traffic)
 {
-    QD_CO_TRY_ASSIGN(
-        tunnelled, co_await ping(traffic.address, traffic.peers, {}, kNodeTrafficMark));
+    auto pinging = ping(traffic.address, traffic.peers, {}, kNodeTrafficMark);
+    QD_CO_TRY_ASSIGN(tunnelled, co_await pinging);
     QList<Ipv4> silent;
     for (qsizetype i = 0; i < tunnelled->size(); ++i) {
         if (!tunnelled->at(i))

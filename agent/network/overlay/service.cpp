@@ -100,11 +100,20 @@ Service::Service(
     const control::FeatureContext &context, NodeStatus &status, FirewallKeeper &firewall,
     std::function<bool()> wasRemoved, QList<quint16> directPorts)
     : m_guard(context.store, firewall, context.workloads.stateDirectory)
-    , m_setup{context.store,     context.membership,
-              context.clock,     context.events,
-              context.machineId, context.engineSocket,
-              context.workloads, status,
-              firewall, m_guard, [this] { return m_cluster.isPodNetworkRequired(); }, std::move(directPorts)}
+    , m_setup{
+          context.store,
+          context.membership,
+          context.clock,
+          context.events,
+          context.machineId,
+          context.engineSocket,
+          context.workloads,
+          status,
+          firewall,
+          m_guard,
+          [this] { return m_cluster.isPodNetworkRequired(); },
+          std::move(directPorts),
+      }
     , m_wasRemoved(std::move(wasRemoved))
     , m_isWorker(context.isWorker)
     , m_nodes(context)

@@ -71,7 +71,7 @@ Task<> Revocations::copy(QStringList ended, Noted next, quint64 index)
         const Repository repository = m_job.repositoryAt(*target);
         QD_CO_TRY(co_await repository.addRevocations(ended, state->series));
     }
-    co_return co_await m_noted.put({}, next, index);
+    co_return co_await m_noted.put(QString(), next, index);
 }
 
 } // namespace qd::backup

@@ -15,8 +15,8 @@ namespace {
 using kube::stringAt;
 
 constexpr const char *kCopyVolumeScript = R"sh(
-mkdir -p /scratch/volume /scratch/run && chmod 777 /scratch/run && cp -a /source/. /scratch/volume ||
-    { echo 'Error: the volume cannot be copied'; exit 1; }
+mkdir -p /scratch/volume /scratch/run && chmod 777 /scratch/run &&
+    cp -a /source/. /scratch/volume || { echo 'Error: the volume cannot be copied'; exit 1; }
 )sh";
 
 /// Its name is deploy::kLoadDirectory, and its arguments start the server.
@@ -29,7 +29,7 @@ server=$! idle=0
 until [ -e $run/confirmed ]; do
     kill -0 $server 2>/dev/null || {
         tail -n 8 $run/server.log
-        fail 'the server does not run on a copy, without a network and its other volumes; try --in-place'
+        fail 'the server does not run on a copy, apart from the cluster; try --in-place'
     }
     [ ! -e $run/abandoned ] || fail 'the client has abandoned the load'
     [ ! -e $run/alive ] || { rm $run/alive; idle=0; }

@@ -119,6 +119,32 @@ QByteArray bridgeScript(const Model &model, const RangeSet &sealed)
            baseChain("receivers", "forward", -200, dispatch("oif", to) + toOthers) + "}\n";
 }
 
+/// What keeps sealed and confined pods from the node, and the latter from other pods.
+QByteArray boundaryChainsOf(
+    const Model &model, const QList<RangeSet::Range> &sealed,
+    const QList<RangeSet::Range> &confined, const QByteArrayList &fromConfined)
+{
+    QByteArray chains;
+    const QByteArray repliesAndDns =
+        kAcceptEstablished +
+        ("meta l4proto { tcp, udp } th dport " + QByteArray::number(kube::proxy::kDnsListenPort)) +
+        " accept\n";
+    if (!sealed.isEmpty()) { // the node's ingress and published ports lead to other pods
+        const QByteArray rest = ruleLine({.allows = false, .sources = RangeSet(sealed)});
+        chains += baseChain("sealed", "input", -10, repliesAndDns + rest);
+    }
+    if (!confined.isEmpty()) { // units and pods on the host's network listen on the node
+        const QByteArray open =
+            ruleLine({.protocol = protocolNumber("tcp"), .destinationPorts = model.nodePorts});
+        const QByteArray rest = ruleLine({.allows = false, .sources = RangeSet(confined)});
+        chains += baseChain("confined-node", "input", -10, repliesAndDns + open + rest) +
+                  baseChain(
+                      "confined", "forward", -12,
+                      kAcceptEstablished + dispatch("ip saddr", fromConfined));
+    }
+    return chains;
+}
+
 } // namespace
 
 QByteArray removalScript(const char *family)
@@ -177,23 +203,7 @@ QByteArray tableScript(const Model &model, bool isCalicoHost)
         ingress += "oifname \"qd0\" meta nfproto ipv6 drop\n"
                    "oifname \"qd0\" " +
                    kIsBroadcast + "drop\n";
-    const QByteArray repliesAndDns =
-        kAcceptEstablished +
-        ("meta l4proto { tcp, udp } th dport " + QByteArray::number(kube::proxy::kDnsListenPort)) +
-        " accept\n";
-    if (!sealed.isEmpty()) { // the node's ingress and published ports lead to other pods
-        const QByteArray rest = ruleLine({.allows = false, .sources = RangeSet(sealed)});
-        chains += baseChain("sealed", "input", -10, repliesAndDns + rest);
-    }
-    if (!confined.isEmpty()) { // units and pods on the host's network listen on the node
-        const QByteArray open =
-            ruleLine({.protocol = protocolNumber("tcp"), .destinationPorts = model.nodePorts});
-        const QByteArray rest = ruleLine({.allows = false, .sources = RangeSet(confined)});
-        chains += baseChain("confined-node", "input", -10, repliesAndDns + open + rest) +
-                  baseChain(
-                      "confined", "forward", -12,
-                      kAcceptEstablished + dispatch("ip saddr", fromConfined));
-    }
+    chains += boundaryChainsOf(model, sealed, confined, fromConfined);
     // What the node relays for a visitor does not pass the forward hook.
     const QByteArray isRelayed = "ip dscp " + QByteArray::number(kube::proxy::kVisitorDscp);
     chains +=

@@ -260,7 +260,8 @@ QByteArray baseRules(const network::Subnet &services)
     chain output { type nat hook output priority -110; jump services; }
     chain postrouting {
         type nat hook postrouting priority 90;
-        meta mark & 0x4000 != 0 meta iif != 0 iifname != @bridges oifname @bridges meta mark set meta mark ^ 0x4000 accept
+        meta mark & 0x4000 != 0 meta iif != 0 iifname != @bridges oifname @bridges \
+            meta mark set meta mark ^ 0x4000 accept
         meta mark & 0x4000 != 0 meta mark set meta mark ^ 0x4000 masquerade fully-random
         ct status dnat jump translated
     }
@@ -278,7 +279,8 @@ QByteArray baseRules(const network::Subnet &services)
         type filter hook postrouting priority 110;
         meta iif 0 accept
         iifname @bridges accept
-        ct direction original ct status dnat ct status snat ct original ip daddr != @cluster-ips ip dscp set %4
+        ct direction original ct status dnat ct status snat \
+            ct original ip daddr != @cluster-ips ip dscp set %4
     }
 }
 )")

@@ -79,7 +79,8 @@ NodeTrafficRules nodeTrafficRules(const NetworkConfig &config, const NodeTraffic
 bool admitsOnlyOnUplink(QString rules, const QString &uplink)
 {
     static const QRegularExpression notInput(
-        R"((?ms)^table \w+ quarterdeck.*?^\}|^\tchain \S*(?i:forward).*?^\t\}|^-A \S*(?i:forward).*?$)");
+        R"((?ms)^table \w+ quarterdeck.*?^\}|^\tchain \S*(?i:forward).*?^\t\})"
+        R"(|^-A \S*(?i:forward).*?$)");
     rules.remove(notInput);
     // firewalld gives an interface without a zone the zone "public".
     const QRegularExpression accepts(

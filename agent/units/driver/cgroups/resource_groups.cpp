@@ -298,9 +298,7 @@ QStringList ResourceGroups::limit(const QString &group, const ResourceSettings &
     AttributeFacts facts = factsOfThisNode(m_starting);
     const QList<GroupAttribute> before = m_written.value(group);
     const auto wasLimited = [&before](Controller controller) {
-        return std::any_of(before.begin(), before.end(), [controller](const GroupAttribute &one) {
-            return one.controller == controller;
-        });
+        return std::ranges::count(before, controller, &GroupAttribute::controller) > 0;
     };
     // With version 1 a slice that has a group shares it out among those of its units.
     const QString parent = parentOf(group);
