@@ -142,7 +142,7 @@ class StoredData(FixtureCase):
             return {each["name"]: each for each in self.api.call("GET", DEPLOYMENTS)["items"]}
         recorded = {each["name"]: each for each in self.recorded["deployments"]}
         # Newer fields, with their defaults.
-        recorded["shop"]["options"].update(takenBackup="", upgradesDatabase=False, keepsMajor=False)
+        recorded["shop"]["options"].update(takenBackup="", upgradesDatabase=False, keepsMajor=False, loadsDump=False)
         recorded["shop"].update(action="", undo="")
         self.assertEqual(wait_for_api(deployments, 30, "the API")["shop"], recorded["shop"])
         self.assertEqual(deployments()["slow"]["id"], recorded["slow"]["id"])

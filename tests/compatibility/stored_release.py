@@ -144,6 +144,8 @@ class StoredRelease(FixtureCase):
         self.assert_as_recorded("automation history greet")
 
     def test_a_deployment_continues_the_revisions(self) -> None:
+        # The command of web moves to a Secret. This node cannot run containers, so it must not be asked to pull.
+        self.ctl("node", "cordon", "node-1")
         self.assertIn("Deployment/cache: delete", self.ctl("compose", "up", "-f", compose_file(self.root, "web")))
         revision = path_of("Secret", "quarterdeck.shop.v3", "shop")
         status, body = call(f"http://{self.agent.address}:8080", "GET", revision)
