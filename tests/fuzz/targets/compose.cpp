@@ -36,9 +36,9 @@ Finding convertCompose(const QByteArray &input)
 QByteArrayList composeSeeds()
 {
     return {
-        "kind: List\n# quarterdeck-compose-1 "
-        "e10267b4c2f1fde0cde521f49898816354ea4075182176dc860a09aee27b2351 "
-        "c2VydmljZXM6IHt3ZWI6IHtpbWFnZTogYX19\n",
+        ("kind: List\n# quarterdeck-compose-1 "
+         "e10267b4c2f1fde0cde521f49898816354ea4075182176dc860a09aee27b2351 "
+         "c2VydmljZXM6IHt3ZWI6IHtpbWFnZTogYX19\n"),
         "include: [{path: compose.override.yaml, env_file: .env}]\nservices:\n  a:\n    image: a\n"
         "    expose: [1]\n    labels:\n    - traefik.http.routers.a.rule=Host(`a`) && Path(`/`)\n"
         "    - traefik.http.routers.a.tls=true\n    ulimits: {core: -1}\n\f\f"

@@ -274,8 +274,8 @@ private Q_SLOTS:
               "security_opt: [systempaths=unconfined]",
               "volumes_from: ['container:x']",
               "networks: [n]\nnetworks: {n: {driver: weave}}",
-              "networks: [n]\nnetworks: {n: {driver_opts: "
-              "{com.docker.network.bridge.host_binding_ipv4: 127.0.0.1}}}",
+              ("networks: [n]\nnetworks: {n: {driver_opts: "
+               "{com.docker.network.bridge.host_binding_ipv4: 127.0.0.1}}}"),
               "volumes: [{type: bind, source: /a, target: /a, bind: {recursive: disabled}}]",
               "volumes: ['/a:/a:readonly']",
               "volumes: ['./a:/a:rshared']",
@@ -307,8 +307,8 @@ private Q_SLOTS:
              {"oom_kill_disable: true", "memswap_limit: 1g", "pull_policy: daily",
               "restart: always\n    deploy: {restart_policy: {condition: any, delay: 5s}}",
               "network_mode: host\n    hostname: h\n    ports: [80]",
-              "networks: [n]\nnetworks: {n: {enable_ipv6: true, driver_opts: "
-              "{com.docker.network.bridge.name: br-a}}}"})
+              ("networks: [n]\nnetworks: {n: {enable_ipv6: true, driver_opts: "
+               "{com.docker.network.bridge.name: br-a}}}")})
             expectParts(outcomeOn({}, settings), {"!error", "is ignored"});
     }
 
