@@ -93,11 +93,12 @@ Task<> awaitCopy(DatabaseShell copy, int timeoutSeconds)
     }
 }
 
-/// Without these, the pod gives up, so a client that is suspended or cut off keeps no site down.
-Task<> sendHeartbeats(DatabaseShell copy)
+/// Repeats a word until the order ends, because the pod may not run yet, or the agent may restart.
+/// Without "alive" the pod gives up, so a client that is suspended or cut off keeps no site down.
+Task<> keepSending(DatabaseShell copy, QString word)
 {
     for (;;) {
-        ignore(co_await copy.lines("alive")); // the pod may not run yet
+        ignore(co_await copy.lines(word));
         co_await sleepFor(kHeartbeatPause);
     }
 }
@@ -110,9 +111,7 @@ Task<> feedCopy(
     if (sent)
         sent = co_await sendDump(copy, file, frame);
     *problem = sent;
-    // The pod may end before this does. If the word is lost, the order fails by itself.
-    ignore(co_await copy.lines(sent ? "confirmed" : "abandoned"));
-    co_return {};
+    co_return co_await keepSending(copy, sent ? "confirmed" : "abandoned");
 }
 
 /// After an error in the SQL, the order only knows that the client has given up.
@@ -142,7 +141,7 @@ Response loadIntoCopy(Target *target, DatabaseShell database, QFile *file, DumpF
             files::podRunner(target->client, target->ns, pod, deploy::kLoadContainer)};
         feedCopy(copy, file, frame, target->timeoutSeconds(), &fed)
             .spawn(&feeding.emplace(), [](const Result<void> &) {});
-        sendHeartbeats(copy).spawn(&*feeding, [](const Result<void> &) {});
+        keepSending(copy, "alive").spawn(&*feeding, [](const Result<void> &) {});
     };
     deploy::ClientTarget here(target->client, target->ns);
     const deploy::Application application{target->ns, target->name};
